@@ -206,6 +206,7 @@ func Judge(rate int64, rows []ladder.Row, l Limits) Point {
 			}
 		}
 	}
+	runs["backlog"] += runs[record.OwnBacklog]
 	for _, code := range slices.Sorted(maps.Keys(notCarried)) {
 		if share := float64(runs[code]) / float64(len(rows)); share > 0.5 {
 			p.Failures = append(p.Failures, Failure{code, share, 0.5})
@@ -393,6 +394,16 @@ func clientBusy(row ladder.Row) bool {
 // Undecided reports whether the zone has no edge only because the rates below the first
 // failing one had too few requests.
 func (z Zone) Undecided() bool { return z.Edge == nil && z.Points[0].Undecided != "" }
+
+// MetAboveFailure returns the lowest rate that met the SLO although the zone has no edge, or nil.
+// The failure of a lower rate then does not show that no rate meets the SLO.
+func (z Zone) MetAboveFailure() *Point {
+	i := slices.IndexFunc(z.Points, func(p Point) bool { return p.SLO != nil && p.Passes() })
+	if i < 0 || z.Edge != nil || z.FirstFailing == nil {
+		return nil
+	}
+	return &z.Points[i]
+}
 
 // InvalidEdge reports whether the edge rests on INVALID runs.
 func (z Zone) InvalidEdge() bool { return z.AtEdge != nil && z.AtEdge.Invalid() }

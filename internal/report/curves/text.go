@@ -62,6 +62,8 @@ func (w Sweep) answer(criterion string) string {
 		return w.Product + " has a safety violation, so no rate counts."
 	case w.Undecided():
 		return fmt.Sprintf("%s has no rate that is known to be %s: the runs at %s had too few requests.", w.Product, criterion, perSecond(w.Points[0].Rate))
+	case w.MetAboveFailure() != nil:
+		return fmt.Sprintf("%s has no highest good rate %s: %s passes, but the lower rate %s does not.", w.Product, criterion, perSecond(w.MetAboveFailure().Rate), perSecond(w.FirstFailing.Rate))
 	case good.Rate == 0 && w.confounded():
 		return fmt.Sprintf("%s has no rate that is known to be %s: the lowest, %s, is not decided.", w.Product, criterion, perSecond(w.FirstFailing.Rate))
 	case good.Rate == 0 && !w.Limited():
@@ -95,7 +97,7 @@ func (w Sweep) Highest() string {
 	switch {
 	case w.violated():
 		return "none (safety violation)"
-	case good.Rate == 0 && (w.Undecided() || !w.Limited()):
+	case good.Rate == 0 && (w.Undecided() || !w.Limited() || w.MetAboveFailure() != nil):
 		return record.NotDecided
 	case good.Rate == 0:
 		return "none"

@@ -61,3 +61,26 @@ func TestFullHostRefutesNoThroughput(t *testing.T) {
 		l.raftrig(line+" SLO=p99<5ms,rate>5k").expect(exit.Invalid, "rate>5000: not decided")
 	}
 }
+
+func TestAMissBelowAPassRefutesNoSweep(t *testing.T) {
+	for _, line := range []string{"sweep slow", "compare PRODUCTS=slow"} {
+		l := newLab(t)
+		l.running = line == "sweep slow"
+		l.edit = func(_ study.Job, run *record.Run) {
+			if judgeAs(run, "met", ""); run.Knobs.Rate == 200 {
+				judgeAs(run, "missed", "")
+			}
+		}
+		l.raftrig(line+" REPEATS=1 RATES=200,500 SLO=p50<1s").expect(exit.Invalid, "met it at rate 500, but not at the lower rate 200", "!no rate")
+	}
+}
+
+func TestTheLoadsOwnBacklogProvesAMiss(t *testing.T) {
+	for _, line := range []string{"client slow REPEATS=2 MODE=open RATE=500", "sweep slow REPEATS=1 RATES=200,500"} {
+		for code, status := range map[string]int{record.OwnBacklog: exit.Missed, "backlog": exit.Invalid} {
+			l := newLab(t)
+			l.running, l.edit = true, func(_ study.Job, run *record.Run) { judgeAs(run, "missed", code) }
+			l.raftrig(line + " SLO=p50<1s").expect(status)
+		}
+	}
+}

@@ -32,5 +32,11 @@ func noGoodRate(sweeps []curves.Sweep) error {
 	if slices.ContainsFunc(sweeps, func(w curves.Sweep) bool { return w.AtEdge != nil || w.Points[0].SLO == nil }) {
 		return nil
 	}
+	for _, w := range sweeps {
+		if met := w.MetAboveFailure(); met != nil {
+			return study.Unproven(fmt.Sprintf("the SLO is not decided: %s met it at rate %s, but not at the lower rate %s; use more REPEATS",
+				w.Product, ladder.FormatRate(met.Rate), ladder.FormatRate(w.FirstFailing.Rate)))
+		}
+	}
 	return study.NoRateError(!slices.ContainsFunc(sweeps, func(w curves.Sweep) bool { return w.Undecided() || !w.Limited() }))
 }

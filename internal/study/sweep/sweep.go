@@ -125,7 +125,7 @@ type sweepResult struct {
 
 // judgeFloor holds the floor against the edge of the comfort zone.
 func (s *rateSweep) judgeFloor(z zone.Zone, runs []study.Brief) *record.Objective {
-	sustained, limited := 0.0, z.FirstFailing != nil && z.FirstFailing.Distrust == nil && !z.FirstFailing.Unproven() && s.Subject.Refutes(z.FirstFailing.Rate)
+	sustained, limited := 0.0, z.FirstFailing != nil && z.MetAboveFailure() == nil && z.FirstFailing.Distrust == nil && !z.FirstFailing.Unproven() && s.Subject.Refutes(z.FirstFailing.Rate)
 	if z.AtEdge != nil {
 		sustained = min(z.AtEdge.Achieved, float64(z.AtEdge.Rate))
 		if sustained > s.floor.Rate && !slices.ContainsFunc(runs, func(b study.Brief) bool { return b.Valid && float64(b.Rate) > s.floor.Rate && b.Rate <= z.AtEdge.Rate }) {
