@@ -72,3 +72,13 @@ func TestTuneRefusesOtherFaults(t *testing.T) {
 		t.Errorf("%d starts", l.starts)
 	}
 }
+
+func TestTuneRanksNoFailoverOfColdJVMs(t *testing.T) {
+	l := newFailoverLab(t, func(*record.Run) {})
+	crash := l.edit
+	l.edit = func(job study.Job, run *record.Run) {
+		crash(job, run)
+		run.JIT = &record.JIT{Cold: "the warm-up was too short"}
+	}
+	l.raftrig(tuneFailover).expect(exit.Failure, "cold JVMs cannot be ranked: the warm-up was too short")
+}

@@ -146,9 +146,10 @@ func (y *Strategy) job(s step) study.Job {
 }
 
 // check fails a run that cannot be ranked. Cold JVMs differ by how soon they compile, which says little
-// about their speed when warm. A relapse after a full warm-up only makes a run INVALID.
+// about their speed when warm. A relapse after a full warm-up only makes a run INVALID. The verdict
+// of a run with crashes does not say whether it began cold.
 func (y *Strategy) check(run *record.Run) error {
-	if run.Verdict.Has("cold") && !run.JIT.Relapsed {
+	if j := run.JIT; j != nil && j.Cold != "" && !j.Relapsed {
 		return errors.New("cold JVMs cannot be ranked: " + run.Cold())
 	}
 	return y.goal.checkCost(run)
