@@ -113,8 +113,13 @@ func (v *view) limitOfLoop() []finding {
 		f.standing = aside
 	}
 	if bound {
-		f.Summary = fmt.Sprintf("limited by %s, so the product sustains at least %.0f req/s: %s", setup.name, v.rate, f.Summary)
+		f.Summary = fmt.Sprintf("limited by %s, so %s: %s", setup.name, Sustains(v.rate), f.Summary)
 	}
 	f.Limit = true
 	return []finding{f}
+}
+
+// Sustains words the lower bound of a closed loop that the test setup has limited.
+func Sustains(rate float64) string {
+	return fmt.Sprintf("the product sustains at least %.0f req/s", rate)
 }

@@ -205,7 +205,7 @@ func viewOf(r *record.Run) *view {
 func read(r *record.Run) *view {
 	c := r.Cluster
 	v := &view{
-		product: r.Product, existing: c.Foreign || c.Topology == "existing", voters: c.Voters(), window: max(r.MeasuredS, 1e-3), hosts: r.Hosts, cold: r.Cold(),
+		product: r.Product, existing: c.Existing(), voters: c.Voters(), window: max(r.MeasuredS, 1e-3), hosts: r.Hosts, cold: r.Cold(),
 		synced: c.Durable != record.Memory && c.Durable != record.Written,
 		before: reign{0, c.LeaderBefore, float64(c.TermBefore)}, after: reign{r.MeasuredS, c.LeaderAfter, float64(c.TermAfter)},
 		settings: map[string]string{}, signals: map[key]series{}, parts: map[string][]part{}, earlier: map[key]float64{}, idleSync: map[int]float64{}, load: loadOf(r),

@@ -7,8 +7,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"raftrig/internal/analysis/diagnosis"
+	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 	"raftrig/record"
 )
@@ -41,7 +43,8 @@ func guarded(diagnose func(*record.Run) *record.Diagnosis, r *record.Run) (d *re
 func Cause(r *record.Run) record.Cause { return Run(r).Causes[0] }
 
 // Repeats describes each first cause among the runs that count, the commonest first, with the
-// measurements of its latest run. If no run counts, all do.
+// measurements of its run of median throughput. The lower bound that it states is the median of
+// the runs that count, as in their table. If no run counts, all do.
 func Repeats(runs []*record.Run, counts func(*record.Run) bool, brief bool) (lines []string) {
 	var counted []int // indexes of runs
 	all := !slices.ContainsFunc(runs, counts)
@@ -52,14 +55,27 @@ func Repeats(runs []*record.Run, counts func(*record.Run) bool, brief bool) (lin
 	}
 	byCause := rank.GroupBy(counted, func(i int) string { return Cause(runs[i]).Name })
 	slices.SortStableFunc(byCause, func(a, b []int) int { return cmp.Compare(len(b), len(a)) })
+	throughput := func(i int) float64 { return runs[i].Throughput() }
 	for i, same := range byCause {
-		latest := slices.Max(same)
-		lines = append(lines, diagnosis.Lines(Answer(runs[latest]), brief || i > 0)...)
+		slices.SortStableFunc(same, func(a, b int) int { return cmp.Compare(throughput(a), throughput(b)) })
+		shown := same[len(same)/2]
+		d := sustaining(runs[shown], results.Median(results.Map(counted, throughput)))
+		lines = append(lines, diagnosis.Lines(d, brief || i > 0)...)
 		if len(runs) > 1 {
-			lines = append(lines, fmt.Sprintf("This was the cause in %d of %d counted runs; the measurements are from run %d.", len(same), len(counted), latest+1))
+			lines = append(lines, fmt.Sprintf("This was the cause in %d of %d counted runs; the measurements are from run %d.", len(same), len(counted), shown+1))
 		}
 	}
 	return lines
+}
+
+// sustaining is a run's Answer, with that rate as its lower bound instead of the run's own.
+func sustaining(r *record.Run, rate float64) *record.Diagnosis {
+	d := Answer(r)
+	d.Causes = results.Map(d.Causes, func(c record.Cause) record.Cause {
+		c.Summary = strings.Replace(c.Summary, diagnosis.Sustains(r.Throughput()), diagnosis.Sustains(rate), 1)
+		return c
+	})
+	return d
 }
 
 // BesideFaults is Repeats for runs with a script. It is empty unless one has more to say than that

@@ -142,7 +142,7 @@ func sloStatus(runs ...*record.Run) (status int) {
 		if run.Missed() {
 			return exit.Missed
 		}
-		if o := run.Objective(); o != nil && !(o.Met && run.Verdict.Valid) {
+		if run.SLO != nil && run.Evidence() != record.ProvenMet {
 			status = exit.Invalid
 		}
 	}

@@ -108,6 +108,21 @@ func percent(share float64) string {
 	return column{per: 0.01}.format(share) + "%"
 }
 
+// use is a share of a limit, or a multiple of it if the need is higher.
+func use(n sizing.Need) string {
+	if n.Use() <= 1 {
+		return percent(n.Use())
+	}
+	return times(n) + " the limit"
+}
+
+func times(n sizing.Need) string {
+	if n.Use() < 1.1 {
+		return fmt.Sprintf("%.2f times", n.Use())
+	}
+	return fmt.Sprintf("%.1f times", n.Use())
+}
+
 // Document has the verdicts, the needs and their parts, in a table each.
 func (r Report) Document() render.Document {
 	d := render.Document{render.Lines{r.Answer(), r.Setting}, r.verdicts(), r.needs(), r.parts(), r.notes()}
@@ -154,7 +169,7 @@ func (r Report) verdicts() render.Table {
 		row := slices.Concat([]string{string(s.Verdict)}, slices.Repeat([]string{"-"}, len(r.bounds())+1))
 		copy(row[1:], results.Map(s.Latency, latencyText))
 		if s.First != "" {
-			row[len(row)-1] = columnOf(s.First).name + " " + percent(s.Needs[s.First].Use())
+			row[len(row)-1] = columnOf(s.First).name + " " + use(s.Needs[s.First])
 		}
 		return row
 	})
@@ -280,7 +295,7 @@ func qualified(a sizing.Answer) string {
 	case len(a.States) > 1 && s.Verdict != a.Verdict:
 		return fmt.Sprintf("%s (%s)", a.Product, with(a.States[1]))
 	case s.Basis == sizing.Estimated && s.Needs[s.First].Use() > 1:
-		return fmt.Sprintf("%s (needs about %s of the %s)", a.Product, percent(s.Needs[s.First].Use()), columnOf(s.First).name)
+		return fmt.Sprintf("%s (needs about %s the %s limit)", a.Product, times(s.Needs[s.First]), columnOf(s.First).name)
 	}
 	return a.Product
 }
