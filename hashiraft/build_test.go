@@ -57,7 +57,7 @@ func TestServerTellsItsBuild(t *testing.T) {
 	if !strings.HasPrefix(release, "hashicorp/raft v1.") || strings.HasSuffix(release, "unknown") {
 		t.Fatalf("%q", release)
 	}
-	if got := version(with("package hashiraft", "// A comment.\n\npackage hashiraft")); got != release {
+	if got := version(with("package hashiraft", "package hashiraft // A comment.")); got != release {
 		t.Errorf("with a comment more: %s, was %s", got, release)
 	}
 	if got := version(with("pooledConns = 3", "pooledConns = 4")); got == release {

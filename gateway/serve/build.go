@@ -59,7 +59,8 @@ func modules() map[string]string {
 }
 
 // codeHash is of a program's instructions and constants, so that it does not
-// change with a commit or a comment. It is "unknown" where the program cannot
+// change with a commit or a comment's words. It can change if lines move, because the linker
+// places the types after the table of line numbers. It is "unknown" where the program cannot
 // be read.
 func codeHash(path string) string {
 	f, err := elf.Open(path)
