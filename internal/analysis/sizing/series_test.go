@@ -355,6 +355,10 @@ func TestUsage(t *testing.T) {
 		"a log in memory":                          {func(r *record.Run) { r.Cluster.Durable = record.Memory }, IOPS, 0, false},
 		"a log that nothing counts":                {func(r *record.Run) { r.Cluster.Durable = record.Written }, Disk, 0, false},
 		"syncs without sizes":                      {func(r *record.Run) { r.Conditions.Disk = nil }, Disk, 0, false},
+		"an emulator of the network alone": {func(r *record.Run) {
+			r.Conditions.Disk, r.Conditions.SyncUS = nil, nil
+			clear(r.Emulation.Syncs)
+		}, IOPS, 0, false},
 		"a device that three nodes share": {func(r *record.Run) {
 			r.Emulation, r.Observed = nil, new(record.Observed)
 			for _, n := range r.Cluster.Nodes {

@@ -105,11 +105,12 @@ func nodeHosts(r *record.Run) []record.HostShare {
 }
 
 // diskUsage is unknown unless the emulator or a device has counted it. Nothing counts the I/O of a node whose log is in memory.
+// An emulator that delays only the network sees no sync.
 func diskUsage(r *record.Run, n record.Node) Usage {
 	switch e := r.Emulation; {
 	case r.Cluster.Durable == record.Memory:
 		return Usage{}
-	case e != nil && e.Seconds > 0 && n.ID <= len(e.Syncs) && r.Cluster.Durable == record.Synced:
+	case e != nil && e.Seconds > 0 && n.ID <= len(e.Syncs) && r.Cluster.Durable == record.Synced && r.Conditions.Sync(n.ID) > 0:
 		d := e.Syncs[n.ID-1]
 		if r.Conditions.Disk == nil || r.DiskUncounted() != "" {
 			return Usage{IOPS: float64(d.Count) / e.Seconds}
