@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"raftrig/internal/dev/pairs"
 	"raftrig/internal/system/exit"
@@ -42,10 +43,17 @@ func (s *pairSetup) checkFigures(runs map[string]*record.Run, got pairOutcome) {
 			}
 			outputs["show"] = append(outputs["show"], got.text[headline[0]:])
 		}
-		if p50, known := run.Latency.Figure(50); known {
+		s.checkFigure(outputs, placesOfThroughput, run.Throughput())
+		p50, known := run.Latency.Figure(50)
+		if p50.AtMost { // Go's benchmark format cannot mark a bound, so it must omit one
+			if strings.Contains(outputs["bench"][0], " p50-ns\t") {
+				s.t.Errorf("an upper bound stands as a figure:\n%s", outputs["bench"][0])
+			}
+			delete(outputs, "bench")
+		}
+		if known {
 			s.checkFigure(outputs, placesOfP50, p50.US)
 		}
-		s.checkFigure(outputs, placesOfThroughput, run.Throughput())
 	}
 }
 

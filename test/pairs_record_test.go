@@ -40,8 +40,8 @@ func shows(run *record.Run, f pairs.Feature, features pairs.Set, runs int) bool 
 	case pairs.Groups:
 		return run.Knobs.Groups == pairs.GroupCount && run.Groups != nil
 	case pairs.Apply:
-		restarted := run.Cluster.TermAfter > run.Cluster.TermBefore // a power failure resets the nodes' counters
-		return run.Cluster.Apply() == pairs.ApplyCost && (restarted || run.Cluster.MeasuredApplyUS() >= float64(pairs.ApplyCost.Microseconds()))
+		poweredOff := run.Cluster.TermAfter == 0 // no node is left to report its counters
+		return run.Cluster.Apply() == pairs.ApplyCost && (poweredOff || run.Cluster.MeasuredApplyUS() >= float64(pairs.ApplyCost.Microseconds()))
 	case pairs.Zones:
 		return conditions != nil && strings.Join(conditions.NodeZones, ",") == pairs.ZoneNames && waitsFor(run, pairs.ZoneRTT)
 	case pairs.Disk:

@@ -91,19 +91,25 @@ func (c pairCommand) takes(features pairs.Set) bool {
 	return !features.Has(pairs.SSH, pairs.Netns) && !slices.ContainsFunc(c.refusals(), func(s pairs.Set) bool { return features.Has(s...) })
 }
 
-// Every pair of features, through every command: an option is in effect and in the record, or it is
-// refused before anything starts.
+// A feature or a pair that a command does not take is refused before anything starts.
+func TestPairsAreRefused(t *testing.T) {
+	t.Parallel()
+	for name, command := range pairCommands {
+		for _, features := range command.refusals() {
+			t.Run(name+"/"+features.String(), func(t *testing.T) {
+				t.Parallel()
+				refusedEarly(t, command, features)
+			})
+		}
+	}
+}
+
+// Every other pair of features is in effect and in the record, in every command.
 func TestPairs(t *testing.T) {
 	t.Parallel()
 	for name, command := range pairCommands {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			t.Run("refused", func(t *testing.T) {
-				t.Parallel()
-				for _, features := range command.refusals() {
-					t.Run(features.String(), func(t *testing.T) { refusedEarly(t, command, features) })
-				}
-			})
 			size := len(pairs.All)
 			if command.ends { // a third feature can hide a fault of two, as ZONES hides a fleet's lost round trip
 				size = 4
