@@ -10,6 +10,7 @@ import (
 	"raftrig/internal/dev/pairs"
 	"raftrig/internal/system/capability"
 	"raftrig/internal/system/exit"
+	"raftrig/record"
 )
 
 var (
@@ -27,8 +28,8 @@ type pairCommand struct {
 	refuses pairs.Set
 	// conflict is a further pair that it refuses.
 	conflict pairs.Set
-	// local is set if it runs on this host, whatever fleet .env describes.
-	local bool
+	// cutsPower is set if its runs end with all nodes down. They are on this host, whatever fleet .env describes.
+	cutsPower bool
 	// ends is set if it is short enough to finish. Any other is interrupted once a record shows every feature.
 	ends bool
 	// late are features that only its last runs show. TestPairs of internal/study/commands covers those.
@@ -58,7 +59,7 @@ var pairCommands = map[string]pairCommand{
 		refuses: pairs.Set{pairs.Repeats, pairs.Groups, pairs.Faults, pairs.Existing}},
 	"reproduce": {line: "reproduce PRODUCTS=PRODUCT ONLY=sweep SCALE=0.001 POINTS=2 WARMUP=0s MEASURE=1s",
 		refuses: pairs.Set{pairs.Repeats, pairs.Groups, pairs.Apply, pairs.Faults, pairs.Existing}},
-	"power": {line: "PRODUCT power ROUNDS=1", local: true,
+	"power": {line: "PRODUCT power ROUNDS=1", cutsPower: true,
 		refuses: pairs.Set{pairs.Repeats, pairs.SLO, pairs.Groups, pairs.Zones, pairs.Disk, pairs.Faults, pairs.Existing}},
 	"demo": {line: "demo" + pairWindow, refuses: pairs.Set{pairs.Repeats, pairs.Faults, pairs.Existing}},
 }
@@ -148,7 +149,7 @@ func refusedEarly(t *testing.T, command pairCommand, features pairs.Set) {
 func inEffect(t *testing.T, command pairCommand, features pairs.Set) {
 	s := newPairSetup(t, features, true)
 	early := features.Without(command.late...)
-	if command.local {
+	if command.cutsPower {
 		capability.Require(t, capability.FUSE)
 		early = early.Without(pairs.SSH, pairs.Netns)
 	}
@@ -162,8 +163,9 @@ func inEffect(t *testing.T, command pairCommand, features pairs.Set) {
 		t.Fatalf("%d records, and the best one lacks %s: %s", len(runs), missing, got)
 	}
 	for _, run := range runs {
-		if defects := defects(run.Verdict); len(defects) > 0 {
-			t.Errorf("%+v: %s", defects, got)
+		unexpected := slices.DeleteFunc(defects(run.Verdict), func(r record.Reason) bool { return command.cutsPower && r.Code == "node" })
+		if len(unexpected) > 0 {
+			t.Errorf("%+v: %s", unexpected, got)
 		}
 	}
 	if shares := pairs.ExcessiveShares(got.text); shares != nil {
