@@ -102,7 +102,7 @@ func TestTemporaryClusterWithConditions(t *testing.T) {
 	capability.Require(t, capability.Network)
 	f := newEmptyFleet(t, 3, false)
 	for range 2 {
-		f.raftrig(3, startsTemporary+"\nRTT=2ms\n"+stopsTemporary, invalidRun("RTT=2ms", "ELECTION_TIMEOUT=1s", "LEADER=0")...)
+		f.raftrig(3, "^raftrig: starting a temporary hashiraft cluster .* private fleet$\nRTT=2ms\n"+stopsTemporary, invalidRun("RTT=2ms", "ELECTION_TIMEOUT=1s", "LEADER=0")...)
 	}
 }
 
