@@ -1,4 +1,4 @@
-# make rig-describe prints a product's variables for rig/describe.go. common.mk includes this.
+# make rig-describe prints a product's variables for rig/internal/describe. common.mk includes this.
 # Each word follows the name of its field, and both end in NUL. Other files add to rig-fields.
 
 # The values reach the shell in its environment, because other users can read its arguments.
@@ -25,7 +25,6 @@ rig-command-words = (eval $(call quote,for word in $(1); do printf 'server\0%s\0
 
 # The product.
 rig-fields = $(call rig-line,product,$(PRODUCT))
-rig-fields += $(call rig-line,rig,$(RIG))
 rig-fields += $(call rig-line,missing,$(MISSING))
 rig-fields += $(call rig-line,rules,$(rig-rules))
 rig-fields += $(call rig-line,profile,$(rig-profile))

@@ -59,12 +59,3 @@ func unalias(path string) string {
 	}
 	return path
 }
-
-// reroot replaces an alias in a description, so that nodes and records have the real paths.
-func (d *description) reroot(alias, root string) {
-	for _, words := range d.fields {
-		for i, word := range words {
-			words[i] = strings.ReplaceAll(word, alias, root)
-		}
-	}
-}

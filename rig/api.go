@@ -11,7 +11,7 @@ import (
 
 // checkDescription refuses a Makefile whose description of an HTTP server is wrong.
 func (c *call) checkDescription() error {
-	if err := c.checkLines(); err != nil || !c.describesHTTP() {
+	if err := c.checkLines(); err != nil || !c.desc.HTTP {
 		return err
 	}
 	if err := c.descriptionMistake(); err != nil {
@@ -24,10 +24,10 @@ func (c *call) descriptionMistake() error {
 	switch {
 	case c.builtIn():
 		return fmt.Errorf("PRODUCT: %s is a built-in product: choose another name", c.Name)
-	case c.word("early-command") != "":
+	case c.desc.Server.ExpandedEarly:
 		return errors.New("SERVER_CMD: set it with = instead of :=, because $(SERVER_BIN) and $(data) are defined later")
 	}
-	variables, _ := httpapi.SplitArgs(c.fields["client-flags"])
+	variables, _ := httpapi.SplitArgs(c.desc.Client.Flags)
 	_, err := httpapi.Parse(variables)
 	return err
 }

@@ -11,14 +11,14 @@ import (
 // LacksApply reports whether the product takes APPLY with none of its front ends.
 func (p *Product) LacksApply(ctx context.Context) bool {
 	d, err := p.describe(ctx)
-	return err == nil && d.fields["apply-frontends"] == nil
+	return err == nil && d.desc.Capabilities.ApplyFrontends == nil
 }
 
 // supportsApply refuses APPLY for servers that would not do its work.
 func (c *call) supportsApply() error {
-	frontends, why := c.fields["apply-frontends"], ""
+	frontends, why := c.desc.Capabilities.ApplyFrontends, ""
 	switch {
-	case c.options.Duration(option.APPLY, 0) == 0 || slices.Contains(frontends, c.word("frontend")):
+	case c.options.Duration(option.APPLY, 0) == 0 || slices.Contains(frontends, c.desc.Capabilities.Frontend):
 		return nil
 	case frontends != nil:
 		why = "APPLY requires its " + frontends[0] + " front end: omit APPLY, or use FRONTEND=" + frontends[0]

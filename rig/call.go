@@ -117,7 +117,7 @@ func (c *call) build(target string) error {
 	if target == "" {
 		return nil
 	}
-	if (target == "measurer" || target == "buildable") && c.word("missing") == "" && !c.existing() {
+	if (target == "measurer" || target == "buildable") && c.desc.Missing == "" && !c.existing() {
 		target = "build" // the same, and then it covers all commands
 	}
 	_, err := c.once(target, func() (string, error) {
@@ -168,7 +168,7 @@ func (c *call) delegate(target string) error {
 // knobNames are the knobs that the product's client has.
 func (c *call) knobNames() ([]string, error) {
 	out, err := c.once("knobs", func() (string, error) {
-		return output(c.ctx, command{argv: []string{c.word("client"), "knobs"}, dir: c.Root})
+		return output(c.ctx, command{argv: []string{c.desc.Client.Program, "knobs"}, dir: c.Root})
 	})
 	return strings.Fields(out), err
 }

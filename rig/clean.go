@@ -14,10 +14,10 @@ import (
 // cleanMemory removes what killed nodes have left in memory, and keeps their data.
 func (c *call) cleanMemory() error {
 	err := c.stopAll()
-	if left := c.fields["left"]; err == nil && left != nil {
+	if left := c.desc.Server.Leftovers; err == nil && left != nil {
 		err = c.everywhere(append([]string{"rm", "-rf"}, left...)...)
 	}
-	if left := c.fields["beside-left"]; err == nil && left != nil {
+	if left := c.desc.Sidecar.Leftovers; err == nil && left != nil {
 		err = c.beside(c.aside(), "exec", append([]string{"--", "rm", "-rf"}, left...)...)
 	}
 	return err

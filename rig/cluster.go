@@ -15,10 +15,10 @@ import (
 
 // push copies the programs to the hosts that lack them.
 func (c *call) push() error {
-	if err := c.pushTo(c.aside(), c.options.OrDefault(option.NODES), c.fields["server-files"]...); err != nil {
+	if err := c.pushTo(c.aside(), c.options.OrDefault(option.NODES), c.desc.Server.Files...); err != nil {
 		return err
 	}
-	return c.pushTo(c.aside(), "client", c.fields["client-files"]...)
+	return c.pushTo(c.aside(), "client", c.desc.Client.Files...)
 }
 
 func (c *call) pushTo(s Streams, nodes string, files ...string) error {
@@ -31,16 +31,16 @@ func (c *call) pushTo(s Streams, nodes string, files ...string) error {
 }
 
 func (c *call) start() error {
-	if form := c.word("form"); form != "" {
+	if form := strings.Join(c.desc.Client.Form, " "); form != "" {
 		err := c.startThen(c.aside())
-		if err == nil && c.describesHTTP() {
+		if err == nil && c.desc.HTTP {
 			c.printf("the nodes have started: up would also wait for a leader\n")
 		} else if err == nil {
 			c.printf("the nodes are not a cluster yet: run %s, or use up instead of start\n", form)
 		}
 		return err
 	}
-	ready := slices.Concat([]string{"leader"}, c.fields["cluster-flags"], c.options.Args(option.NODES), []string{"-wait", "60s"})
+	ready := slices.Concat([]string{"leader"}, c.desc.Client.ClusterFlags, c.options.Args(option.NODES), []string{"-wait", "60s"})
 	if c.options.From().Int(option.LEADER) > 1 { // the run then needs no transfer
 		ready = append(ready, c.options.From().Args(option.LEADER)...)
 	}
@@ -48,11 +48,11 @@ func (c *call) start() error {
 }
 
 func (c *call) up() error {
-	if c.word("form") == "" {
+	if c.desc.Client.Form == nil {
 		return nil
 	}
 	return c.withNonVoters(func(s Streams) error {
-		return c.startThen(s, slices.Concat(c.fields["form"], []string{"-hosts", "{peers}"}, c.fields["client-flags"])...)
+		return c.startThen(s, slices.Concat(c.desc.Client.Form, []string{"-hosts", "{peers}"}, c.desc.Client.Flags)...)
 	})
 }
 
@@ -73,7 +73,7 @@ func (c *call) startThen(s Streams, ready ...string) error {
 	if err := c.Supports(c.ctx); err != nil {
 		return err
 	}
-	if why := c.word("missing"); why != "" {
+	if why := c.desc.Missing; why != "" {
 		return fmt.Errorf("no %s server: %s", c.Name, why)
 	}
 	if why := cmp.Or(c.LacksMemory(c.ctx), c.LacksRoomForGroups(c.ctx)); why != "" {
@@ -91,11 +91,11 @@ func (c *call) startThen(s Streams, ready ...string) error {
 		return err
 	}
 	c.warnOfIgnored()
-	if note := c.word("start-note"); note != "" {
+	if note := c.desc.Server.StartNote; note != "" {
 		c.note("%s", note)
 	}
-	args := c.fields["start-flags"]
-	if name := c.word("beside"); name != "" {
+	args := c.desc.Server.StartFlags
+	if name := c.desc.Sidecar.Name; name != "" {
 		args = slices.Concat(args, []string{"-beside", name})
 	}
 	data := c.dataOf(server)
@@ -109,18 +109,18 @@ func (c *call) startThen(s Streams, ready ...string) error {
 		s, args = s.aside(), slices.Concat(args, []string{"-setup", file})
 	}
 	// A node on empty data seldom fails once it has its port, and the wait for a leader notices that too.
-	if port := c.word("declared-port"); c.options.Has(fresh) && len(ready) > 0 && c.builtIn() && port != "" {
+	if port := c.desc.Server.PortText; c.options.Has(fresh) && len(ready) > 0 && c.builtIn() && port != "" {
 		args = slices.Concat(args, []string{"-port", port})
 	}
 	if data != "" {
 		args = slices.Concat(args, []string{"-data", data})
 	}
-	if data := c.word("data"); c.lists(ifMarked+data) && !c.options.Has(fresh) {
+	if data := c.desc.Server.Data; c.lists(ifMarked+data) && !c.options.Has(fresh) {
 		args = slices.Concat(args, []string{"-claim", data})
 	}
 	args = slices.Concat(args, []string{"-options", c.serverOptions(), "--"}, server)
 	if len(ready) > 0 {
-		args = slices.Concat(args, []string{"--", c.word("client")}, ready)
+		args = slices.Concat(args, []string{"--", c.desc.Client.Program}, ready)
 	}
 	return c.nodes(s, "start", args...)
 }
@@ -128,7 +128,7 @@ func (c *call) startThen(s Streams, ready ...string) error {
 // dataOf returns the data folder in a server's command, or "" if its log is in memory.
 func (c *call) dataOf(server []string) string {
 	suffix := c.line().Text(fresh)
-	data := c.word("data") + suffix
+	data := c.desc.Server.Data + suffix
 	if c.managedData() == data || slices.ContainsFunc(server, func(word string) bool { return word == data || strings.HasSuffix(word, "="+data) }) {
 		return data
 	}
@@ -146,7 +146,7 @@ func (c *call) stop() error {
 	if !c.options.Has(option.NODES) { // otherwise the remaining nodes need it
 		err = cmp.Or(err, c.stopBeside())
 	}
-	if after := c.fields["after-stop"]; err == nil && after != nil {
+	if after := c.desc.Server.AfterStop; err == nil && after != nil {
 		err = c.fleet(c.aside(), append([]string{"exec", "-product", c.Name, "-nodes", c.options.OrDefault(option.NODES), "--"}, after...)...)
 	}
 	return err
@@ -155,7 +155,7 @@ func (c *call) stop() error {
 // leaderLast returns the flag that stops the leader after its followers, if it would otherwise try for
 // seconds to hand over to nodes that are ending. A cluster that names no leader in time stops all at once.
 func (c *call) leaderLast() []string {
-	if c.word("hands-over") == "" || c.existing() || c.options.Has(option.NODES) || len(c.liveNodes()) < 2 {
+	if !c.desc.Server.HandsOver || c.existing() || c.options.Has(option.NODES) || len(c.liveNodes()) < 2 {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, cluster.AskTimeout)
@@ -174,7 +174,7 @@ func (c *call) leaderLast() []string {
 // leave is removed next. A user's own server may have more to clean up.
 func (c *call) disposable() bool {
 	suffix := c.line().Text(fresh)
-	return suffix != "" && !c.options.Has(option.NODES) && c.uses == nil && c.fields["left"] == nil
+	return suffix != "" && !c.options.Has(option.NODES) && c.uses == nil && c.desc.Server.Leftovers == nil
 }
 
 // stopAll ignores NODES.
@@ -189,7 +189,7 @@ func (c *call) stopAll() error {
 // beside runs a verb of fleet for the process that the product keeps on the client's
 // host, if it has one.
 func (c *call) beside(s Streams, verb string, args ...string) error {
-	name := c.word("beside")
+	name := c.desc.Sidecar.Name
 	if name == "" {
 		return nil
 	}
@@ -197,13 +197,13 @@ func (c *call) beside(s Streams, verb string, args ...string) error {
 }
 
 func (c *call) startBeside() error {
-	return c.beside(c.quiet(), "start", append([]string{"--"}, c.fields["beside-cmd"]...)...)
+	return c.beside(c.quiet(), "start", append([]string{"--"}, c.desc.Sidecar.Command...)...)
 }
 
 func (c *call) stopBeside() error { return c.beside(c.quiet(), "stop") }
 
 func (c *call) logsBeside() error {
-	if name := c.word("beside"); name != "" {
+	if name := c.desc.Sidecar.Name; name != "" {
 		c.printf("%s:\n", name)
 	}
 	return c.beside(c.aside(), "logs", c.options.Args(option.N)...)
@@ -236,17 +236,17 @@ func (c *call) status() error {
 
 // query runs a verb of the client that is about the cluster.
 func (c *call) query(verb string, args ...string) error {
-	return c.onClient(nil, slices.Concat([]string{verb}, c.fields["cluster-flags"], args))
+	return c.onClient(nil, slices.Concat([]string{verb}, c.desc.Client.ClusterFlags, args))
 }
 
 // onClient runs the client on its host, to which it is pushed first.
 func (c *call) onClient(fleetFlags, args []string) error {
-	if err := c.pushTo(c.quiet(), "client", c.fields["client-files"]...); err != nil {
+	if err := c.pushTo(c.quiet(), "client", c.desc.Client.Files...); err != nil {
 		return err
 	}
 	streams := c.Streams
 	if slices.Contains(args, resultFlag) {
 		streams = c.ToResult()
 	}
-	return c.fleet(streams, slices.Concat([]string{"client", "-product", c.Name}, fleetFlags, []string{"--", c.word("client")}, args)...)
+	return c.fleet(streams, slices.Concat([]string{"client", "-product", c.Name}, fleetFlags, []string{"--", c.desc.Client.Program}, args)...)
 }

@@ -30,12 +30,10 @@ func (t template) uses(name string) bool {
 	return regexp.MustCompile(`(^|[^$\\])\{` + regexp.QuoteMeta(name) + `\}`).MatchString(launch.TrailingCommentRE.ReplaceAllString(t.active(), "$1"))
 }
 
-func (d *description) hasConfig() bool { return strings.Contains(d.word("server"), "{config}") }
-
 // configFile finds SERVER_CONFIG. A relative path counts from where it was written, and if it is
 // not there from the product's folder, which has the samples.
 func (c *call) configFile() string {
-	v, _ := option.Var{Name: option.SERVER_CONFIG.String(), Value: strings.TrimSpace(c.word("config"))}.For(c.Name)
+	v, _ := option.Var{Name: option.SERVER_CONFIG.String(), Value: strings.TrimSpace(c.desc.Config.File)}.For(c.Name)
 	if v.Value == "" || filepath.IsAbs(v.Value) {
 		return v.Value
 	}
@@ -54,7 +52,7 @@ func (c *call) configFile() string {
 
 // template reads SERVER_CONFIG if the servers get it. It does so once, so that all clusters of a plan are alike.
 func (c *call) template() (template, error) {
-	if !c.hasConfig() {
+	if !c.desc.TakesConfig() {
 		return template{}, nil
 	}
 	file := c.configFile()
@@ -102,8 +100,7 @@ func (c *call) optionsIn(t template) (map[string]string, error) {
 			values[v.Name] = v.Value
 		}
 	}
-	for _, s := range d.fields["asked"] {
-		v, _ := option.ParseVar(s)
+	for _, v := range d.desc.Asked {
 		values[v.Name] = strings.TrimSpace(v.Value)
 	}
 	return values, nil
@@ -112,8 +109,8 @@ func (c *call) optionsIn(t template) (map[string]string, error) {
 // replacedByConfig lists the options that reach the servers only through a placeholder which their file lacks.
 func (c *call) replacedByConfig() (names []string) {
 	t, _ := c.template() // a start reports it
-	for _, word := range c.fields["config-replaces"] {
-		if placeholders := strings.Split(word, ":"); !slices.ContainsFunc(placeholders, t.uses) {
+	for _, placeholders := range c.desc.Config.Replaces {
+		if !slices.ContainsFunc(placeholders, t.uses) {
 			names = append(names, placeholders[0])
 		}
 	}

@@ -20,17 +20,8 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/text/secret"
-	"raftrig/internal/text/typed"
 	"raftrig/record"
 )
-
-func (d *description) describesHTTP() bool { return d.word("describes-http") != "" }
-
-// unmodified reports whether the Makefile describes a server that was not written for raftrig.
-// Any other may have its own meaning for the variables of such a description.
-func (d *description) unmodified() bool {
-	return d.describesHTTP() || d.fields["durabilities"] != nil || d.hasConfig() || strings.Contains(d.word("server"), "{data}")
-}
 
 // setup returns what a start requires beside the command, or nil for servers that describe themselves.
 func (c *call) setup() (*launch.Setup, error) {
@@ -38,17 +29,17 @@ func (c *call) setup() (*launch.Setup, error) {
 		return nil, err
 	}
 	builtIn := c.builtIn()
-	usual := builtIn && !c.unmodified() && c.fields["ignored"] == nil
-	if usual && c.fields["server-env"] == nil {
+	usual := builtIn && !c.desc.Unmodified() && c.desc.Server.Ignored == nil
+	if usual && c.desc.Server.Env == nil {
 		return nil, nil
 	}
 	t, err := c.template()
 	if err != nil {
 		return nil, err
 	}
-	s := &launch.Setup{File: t.file, Template: t.text, Data: c.managedData(), ServesPort: c.describesHTTP() || builtIn && !usual}
+	s := &launch.Setup{File: t.file, Template: t.text, Data: c.managedData(), ServesPort: c.desc.HTTP || builtIn && !usual}
 	s.OnlyEnv = usual
-	s.Port, _ = strconv.Atoi(c.word("declared-port"))
+	s.Port = c.desc.Server.Port
 	if s.Options, err = c.optionsIn(t); err != nil {
 		return nil, err
 	}
@@ -57,47 +48,39 @@ func (c *call) setup() (*launch.Setup, error) {
 		c.declareEnvironment(s)
 		return s, nil
 	}
-	s.Durable, s.Program, s.Command = c.word("declared-durable"), c.programHash(), c.commandSettings()
-	if err := cmp.Or(c.declareElections(s), c.checkConfigUsed()); err != nil && c.unmodified() {
+	s.Durable, s.Program, s.Command = c.desc.Server.Durability, c.programHash(), c.commandSettings()
+	c.declareElections(s)
+	if err := cmp.Or(c.desc.Invalid, c.checkConfigUsed()); err != nil && c.desc.Unmodified() {
 		return nil, err
 	} else if err != nil {
 		c.note("warning: %v", err)
 	}
-	if c.describesHTTP() && s.Durable != record.Memory && s.Data == "" {
+	if c.desc.HTTP && s.Durable != record.Memory && s.Data == "" {
 		return nil, exit.Usagef("%s is not told its data folder, so it could start on old or shared data: put $(data) in SERVER_CMD, or {data} in SERVER_CONFIG, SERVER_ENV.NAME or SERVER_WORKDIR", c.Name)
 	}
 	return s, nil
 }
 
 func (c *call) checkConfigUsed() error {
-	file, named := c.word("config"), slices.Index(c.uses, option.SERVER_CONFIG.String())
-	ownUse := strings.Contains(c.word("server"), file) || slices.Contains(c.uses[named+1:], option.SERVER_CONFIG.String())
-	if file == "" || named < 0 || c.hasConfig() || ownUse && !c.unmodified() {
+	file, named := c.desc.Config.File, slices.Index(c.uses, option.SERVER_CONFIG.String())
+	ownUse := c.desc.Server.Mentions(file) || slices.Contains(c.uses[named+1:], option.SERVER_CONFIG.String())
+	if file == "" || named < 0 || c.desc.TakesConfig() || ownUse && !c.desc.Unmodified() {
 		return nil
 	}
 	return exit.Usagef("%s sets SERVER_CONFIG, but its servers do not get the file: pass {config} in SERVER_CMD", c.Name)
 }
 
-func (c *call) declareElections(s *launch.Setup) error {
-	if text := c.word("declared-timeout"); text != "" {
-		d, err := typed.Duration(text)
-		if err != nil || d <= 0 || strings.Trim(text, "0123456789.") == "" {
-			return exit.Usagef("SERVER_ELECTION_TIMEOUT=%s: expected the servers' election timeout with its unit, such as 1s or 500ms", text)
-		}
+func (c *call) declareElections(s *launch.Setup) {
+	if timeout := c.desc.Server.ElectionTimeout; timeout > 0 {
 		if s.File == "" || !c.byUser().Has(option.SERVER_CONFIG) || c.byUser().Has(option.Named("SERVER_ELECTION_TIMEOUT")) {
-			s.Settings[record.ElectionTimeout] = d.String()
+			s.Settings[record.ElectionTimeout] = timeout.String()
 		} else {
 			c.note("warning: the election timeout of %s is unknown with another SERVER_CONFIG: also give SERVER_ELECTION_TIMEOUT", c.Name)
 		}
 	}
-	if text := c.word("declared-pre-vote"); text != "" {
-		on, err := typed.Bool(text)
-		if err != nil {
-			return exit.Usagef("PRE_VOTE=%s: expected 1 if the servers use pre-vote, and otherwise 0", text)
-		}
-		s.Settings[liveness.PreVote] = strconv.FormatBool(on)
+	if on := c.desc.Server.PreVote; on != nil {
+		s.Settings[liveness.PreVote] = strconv.FormatBool(*on)
 	}
-	return nil
 }
 
 // declareConfig identifies a template with its options, and names the entries that the Makefile asks for.
@@ -116,12 +99,12 @@ func (c *call) declareConfig(s *launch.Setup, t template) {
 	if options != nil {
 		s.Settings["config-options-hash"] = hashOf(options...)
 	}
-	s.Folders, s.Entries = c.fields["config-folders"], c.fields["config-entries"]
+	s.Folders, s.Entries = c.desc.Config.Folders, c.desc.Config.Entries
 }
 
 // declareEnvironment puts SERVER_ENV into the identity of a built-in product, whose command has no hash there.
 func (c *call) declareEnvironment(s *launch.Setup) {
-	for _, word := range c.fields["server-env"] {
+	for _, word := range c.desc.Server.Env {
 		if v, ok := option.ParseVar(strings.TrimSpace(word)); ok && v.Value != "" && strings.HasPrefix(v.Name, option.ServerEnv) {
 			name := strings.TrimPrefix(v.Name, option.ServerEnv)
 			s.Settings[name] = secret.Opaque(name, v.Value)
@@ -136,11 +119,11 @@ func hashOf(texts ...string) string {
 
 // commandSettings tell commands apart, whatever their folders, their PORT and the name of their program.
 func (c *call) commandSettings() map[string]string {
-	text := strings.Join(secret.Filter{}.Args(c.fields["server"]), "\x00")
-	for _, place := range []string{c.word("declared-program"), c.word("data"), c.Bin(""), c.Folder, c.Root} {
+	text := strings.Join(secret.Filter{}.Args(c.desc.Server.Command), "\x00")
+	for _, place := range []string{c.desc.Server.Program, c.desc.Server.Data, c.Bin(""), c.Folder, c.Root} {
 		text = strings.ReplaceAll(text, place, "/")
 	}
-	text = regexp.MustCompile(`\b`+regexp.QuoteMeta(c.word("declared-port"))+`\b`).ReplaceAllString(text, "")
+	text = regexp.MustCompile(`\b`+regexp.QuoteMeta(c.desc.Server.PortText)+`\b`).ReplaceAllString(text, "")
 	settings := map[string]string{"command-hash": hashOf(text)}
 	if flags := c.options.Text(option.SERVER_FLAGS); flags != "" && secret.Plain(flags) && !secret.Possible(flags) && !c.ignores(option.SERVER_FLAGS.String()) {
 		settings["flags"] = flags
@@ -151,11 +134,11 @@ func (c *call) commandSettings() map[string]string {
 // programHash covers the files that the nodes get, or else a program that is installed on this
 // host, if they run here. It is empty if the program is unknown.
 func (c *call) programHash() string {
-	files := slices.DeleteFunc(slices.Clone(c.fields["server-files"]), func(file string) bool { return file == c.Bin("fleet") })
-	if program := c.word("declared-program"); strings.Contains(c.word("server"), program) && !slices.Contains(files, program) {
+	files := slices.DeleteFunc(slices.Clone(c.desc.Server.Files), func(file string) bool { return file == c.Bin("fleet") })
+	if program := c.desc.Server.Program; c.desc.Server.Mentions(program) && !slices.Contains(files, program) {
 		files = append(files, program)
 	}
-	if _, server := splitCommand(c.fields["server"]); len(files) == 0 && len(server) > 0 && !c.overSSH() {
+	if _, server := splitCommand(c.desc.Server.Command); len(files) == 0 && len(server) > 0 && !c.overSSH() {
 		if file, err := exec.LookPath(server[0]); err == nil {
 			files = []string{file}
 		}

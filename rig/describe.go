@@ -15,25 +15,16 @@ import (
 	"raftrig/internal/option/derive"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/text/makefile"
+	"raftrig/rig/internal/describe"
 )
 
-// description is what a product's Makefile says for one configuration.
+// description is a product's description with the options that it was made for.
 type description struct {
-	// fields are lists of words, named as in mk/describe.mk.
-	fields map[string][]string
+	desc *describe.Description
 	// settings are the options of all sources but the command line, as they were when make ran.
 	settings option.Set
-	rules    map[string]rule
 	// defaultDurable is the durability that was chosen for lack of DURABLE, if any.
 	defaultDurable string
-}
-
-func (d *description) word(field string) string { return strings.Join(d.fields[field], " ") }
-
-// rule is a target in make's database.
-type rule struct {
-	prerequisites []string
-	recipeFrom    string // the file; empty without a recipe
 }
 
 // askMakefile runs make once for each set of the options that it may read.
@@ -82,36 +73,28 @@ func (p *Product) askMakefile(ctx context.Context) (*description, error) {
 	if out == "" && err != nil { // make has not run, because it prints its database even after an error
 		return nil, err
 	}
-	d := parseDescription(out)
-	d.reroot(root, p.Root)
-	if err != nil || d.word("product") == "" {
+	d := &description{desc: describe.Parse(out, root, p.Root)}
+	if err != nil || d.desc.Product == "" {
 		return nil, p.describeError(err)
 	}
-	d.settings = stored.Add(option.ProductMakefile, option.ParseVars(d.fields["value"])...)
+	d.settings = stored.Add(option.ProductMakefile, d.desc.Options...)
 	options := d.settings.Add(option.CommandLine, vars...).From()
 	if err := p.applyRules(ctx, d, options); err != nil {
 		return nil, err
 	}
-	d.addWindowFlags(options)
+	if options.Has(option.SERVER_FLAGS) { // they may change the replication window
+		d.desc.Client.Window = describe.Window{}
+	}
+	can := &d.desc.Capabilities
+	can.BuiltIn, can.Library, can.Profiles = p.builtIn(), p.Library(), p.Profiles()
 	p.cache.descriptions[key] = d
 	return d, nil
 }
 
 // describeError explains why make has printed no description. A mistyped line says more than make does.
 func (p *Product) describeError(err error) error {
-	c := &call{Product: p, description: &description{}}
+	c := &call{Product: p, description: &description{desc: new(describe.Description)}}
 	return cmp.Or(c.checkLines(), exit.Usagef("%s: %w", p.Name, cmp.Or(err, errors.New("its Makefile does not describe a product"))))
-}
-
-// addWindowFlags tells the client the replication window, unless SERVER_FLAGS may have changed it.
-func (d *description) addWindowFlags(options option.Set) {
-	if d.word("window-writes") == "" || options.Has(option.SERVER_FLAGS) {
-		return
-	}
-	d.fields["window-flags"] = []string{"-window-writes", d.word("window-writes")}
-	if settings := d.word("window-settings"); settings != "" {
-		d.fields["window-flags"] = append(d.fields["window-flags"], "-window-settings", settings)
-	}
 }
 
 // assignments are options as arguments of make.
@@ -123,40 +106,13 @@ func assignments(vars []option.Var) []string {
 	return args
 }
 
-var (
-	ruleRE   = regexp.MustCompile(`^([^#\s:=][^:=]*):( [^=]*)?$`)
-	recipeRE = regexp.MustCompile(`^#  recipe to execute \(from '(.*)', line \d+\):`)
-)
-
-// parseDescription reads the output of make -p rig-describe: pairs of field and word, each
-// ended by NUL, within make's database.
-func parseDescription(out string) *description {
-	d := &description{fields: map[string][]string{}, rules: map[string]rule{}}
-	parts := strings.Split(out, "\x00")
-	for i := 1; i+2 < len(parts); i += 2 {
-		d.fields[parts[i]] = append(d.fields[parts[i]], parts[i+1])
-	}
-	d.prependEnvironment()
-	_, files, _ := strings.Cut(parts[len(parts)-1], "\n# Files\n")
-	target := ""
-	for line := range strings.SplitSeq(files, "\n") {
-		if m := ruleRE.FindStringSubmatch(line); m != nil {
-			target = m[1]
-			d.rules[target] = rule{prerequisites: strings.Fields(strings.ReplaceAll(m[2], "|", " "))}
-		} else if m := recipeRE.FindStringSubmatch(line); m != nil {
-			d.rules[target] = rule{d.rules[target].prerequisites, m[1]}
-		}
-	}
-	return d
-}
-
 // hooked reports whether a Makefile has added to a command, or replaced it.
 func (d *description) hooked(command string) bool {
-	r := d.rules[command]
-	if r.recipeFrom != "" && filepath.Base(r.recipeFrom) != "common.mk" {
+	r := d.desc.Targets[command]
+	if r.RecipeFile != "" && !r.HasCommonRecipe() {
 		return true
 	}
-	return slices.ContainsFunc(r.prerequisites, func(target string) bool {
+	return slices.ContainsFunc(r.Prerequisites, func(target string) bool {
 		if slices.Contains(d.after(command), target) {
 			return d.hooked(target)
 		}

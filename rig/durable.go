@@ -26,7 +26,7 @@ func (p *Product) describe(ctx context.Context) (*description, error) {
 	}
 	c := &call{Product: p, description: d, ctx: ctx, options: p.optionsWith(d)}
 	c.learnSecretsOnce()
-	if p.builtIn() || d.word("durabilities")+d.word("unsupported") == "" || c.options.Has(option.DURABLE) {
+	if p.builtIn() || d.desc.Capabilities.Durabilities == nil && d.desc.Capabilities.Unsupported == "" || c.options.Has(option.DURABLE) {
 		return d, nil
 	}
 	for _, durable := range c.candidates() {
@@ -41,7 +41,7 @@ func (p *Product) describe(ctx context.Context) (*description, error) {
 
 // candidates are the durabilities that only UNSUPPORTED can still rule out.
 func (d *description) candidates() []string {
-	if declared := d.fields["durabilities"]; declared != nil {
+	if declared := d.desc.Capabilities.Durabilities; declared != nil {
 		return declared
 	}
 	return durabilities
@@ -54,7 +54,7 @@ func (c *call) describeWith(durable string) *description {
 		return nil
 	}
 	d, err := p.askMakefile(c.ctx)
-	if err != nil || d.word("unsupported") != "" {
+	if err != nil || d.desc.Capabilities.Unsupported != "" {
 		return nil
 	}
 	return d
@@ -106,18 +106,18 @@ func (c *call) faultDurability(preferred string) string {
 
 // checkDurability refuses a DURABLE that the product does not offer.
 func (c *call) checkDurability() error {
-	declared := c.fields["durabilities"]
+	declared := c.desc.Capabilities.Durabilities
 	unknown := func(word string) bool { return !slices.Contains(durabilities, word) }
-	if c.describesHTTP() && declared == nil || slices.ContainsFunc(declared, unknown) {
+	if c.desc.HTTP && declared == nil || slices.ContainsFunc(declared, unknown) {
 		return exit.Usagef("%s/Makefile: DURABILITIES must say what the server does before it acknowledges a write: set it to synced (fsync), written (no fsync) or memory", c.Folder)
 	}
-	if !c.options.Has(option.DURABLE) || c.word("unsupported") == "" && slices.Contains(c.candidates(), c.durable()) {
+	if !c.options.Has(option.DURABLE) || c.desc.Capabilities.Unsupported == "" && slices.Contains(c.candidates(), c.durable()) {
 		return nil
 	}
 	offered := c.offered()
 	if len(offered) == 0 || slices.Contains(offered, c.durable()) {
 		return nil
 	}
-	why := cmp.Or(c.word("unsupported"), "it does not offer DURABLE="+c.durable())
+	why := cmp.Or(c.desc.Capabilities.Unsupported, "it does not offer DURABLE="+c.durable())
 	return UsageError{Err: UnsupportedError{c.Name, fmt.Sprintf("%s: use DURABLE=%s", why, strings.Join(offered, " or "))}}
 }

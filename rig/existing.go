@@ -2,6 +2,7 @@ package rig
 
 import (
 	"slices"
+	"strings"
 
 	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
@@ -20,7 +21,7 @@ func (c *call) diagnose() error {
 	if err != nil {
 		return err
 	}
-	args := slices.Concat([]string{"diagnose"}, c.fields["cluster-flags"], []string{"-machines", "{machines}"}, c.options.Args(option.MEASURE), c.IfJSON(resultFlag))
+	args := slices.Concat([]string{"diagnose"}, c.desc.Client.ClusterFlags, []string{"-machines", "{machines}"}, c.options.Args(option.MEASURE), c.IfJSON(resultFlag))
 	args = append(args, c.options.Args(option.RATE, option.SIZE)...)
 	if !foreign {
 		return c.onClient(nil, args)
@@ -41,10 +42,10 @@ func (c *call) adopt() error {
 	switch {
 	case !c.options.On(option.FOREIGN):
 		return exit.Usagef("ENDPOINTS names an existing cluster: FOREIGN=1 allows the runs to write there")
-	case c.word("form") == "":
+	case c.desc.Client.Form == nil:
 		return nil
 	}
 	first := *c
 	first.Streams = c.aside() // the plan follows
-	return first.query(c.word("form"))
+	return first.query(strings.Join(c.desc.Client.Form, " "))
 }

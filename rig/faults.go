@@ -27,7 +27,7 @@ func (c *call) faults() error {
 	if c, err = c.withSpares(); err != nil {
 		return err
 	}
-	if script := c.Script(c.options); script.Has(fault.Transfer) && !script.IsDefault() && c.word("no-transfer") != "" {
+	if script := c.Script(c.options); script.Has(fault.Transfer) && !script.IsDefault() && c.desc.Capabilities.NoTransfer {
 		return exit.Usagef("FAULTS: %s cannot transfer its leadership: remove that step, or pause the leader instead", c.Name)
 	}
 	disks, durable, err := c.faultDisks()
@@ -48,7 +48,7 @@ func (c *call) faults() error {
 		}
 	}
 	// Other Makefiles may read it in an included file.
-	snapshots := c.has(option.SNAPSHOT_EVERY) || c.word("durabilities") == "" || c.Library()
+	snapshots := c.has(option.SNAPSHOT_EVERY) || c.desc.Capabilities.Durabilities == nil || c.Library()
 	if !c.options.Has(option.SNAPSHOT_EVERY) && snapshots && !c.searches() { // a search comes here again for each round
 		options = append(options, fmt.Sprintf("SNAPSHOT_EVERY=%d", max(1, faultLogSeconds*rate/int64(c.groups()))))
 	}
@@ -79,7 +79,7 @@ func (c *call) inject() error {
 
 // power starts and ends nodes of its own, and disturbs none that run.
 func (c *call) power() error {
-	if c.word("missing") != "" || power.Lacks() != "" { // the plan says why it is skipped
+	if c.desc.Missing != "" || power.Lacks() != "" { // the plan says why it is skipped
 		return c.planWith(nil)
 	}
 	switch offered := c.offered(); {
@@ -111,7 +111,7 @@ func (c *call) power() error {
 // powerOff is power inside its namespaces.
 func (c *call) powerOff() error {
 	c.options = c.options.For("power")
-	if why := cmp.Or(c.word("missing"), power.Lacks()); why != "" { // the caller would take a skip for a pass
+	if why := cmp.Or(c.desc.Missing, power.Lacks()); why != "" { // the caller would take a skip for a pass
 		return fmt.Errorf("power cannot run in its namespaces: %s", why)
 	}
 	return c.plan(option.OUT, option.SEED)

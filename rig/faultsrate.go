@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"context"
 	"time"
-
-	"raftrig/internal/system/exit"
-	"raftrig/internal/text/typed"
 )
 
 // FaultsRate returns the rate that the Makefile declares for runs with faults, or a lower one that
@@ -17,12 +14,9 @@ func (p *Product) FaultsRate(ctx context.Context) (int64, error) {
 		return 0, err
 	}
 	limit := c.applyFaultsRate()
-	if c.word("faults-rate") == "" {
-		return limit, nil
-	}
-	rate, err := typed.Rate(c.word("faults-rate"))
-	if err != nil {
-		return 0, exit.Usagef("FAULTS_RATE=%s: %v", c.word("faults-rate"), err)
+	rate := c.desc.FaultsRate.Value
+	if rate == 0 {
+		return limit, c.desc.FaultsRate.Err
 	}
 	return min(rate, cmp.Or(limit, rate)), nil
 }
@@ -33,6 +27,5 @@ func (p *Product) DeclaredTimeout(ctx context.Context) time.Duration {
 	if err != nil {
 		return 0 // the product's first command reports it
 	}
-	timeout, _ := time.ParseDuration(d.word("declared-timeout"))
-	return timeout
+	return d.desc.Server.ElectionTimeout
 }

@@ -134,18 +134,18 @@ func (p *Product) discard(ctx context.Context, s Streams) error {
 
 // dataRE matches $(data) anywhere in a word, and the character after it.
 func (d *description) dataRE() *regexp.Regexp {
-	return regexp.MustCompile(`(` + regexp.QuoteMeta(strings.ToValidUTF8(d.word("data"), "\uFFFD")) + `)($|[^\w.-])`)
+	return regexp.MustCompile(`(` + regexp.QuoteMeta(strings.ToValidUTF8(d.desc.Server.Data, "\uFFFD")) + `)($|[^\w.-])`)
 }
 
 // managedData returns {data} for an unmodified server that is told of it, and otherwise "".
 func (c *call) managedData() string {
 	config, _ := c.template() // a start reports it
-	server := c.word("server")
-	if !c.unmodified() || !config.uses("data") && !strings.Contains(server, "{data}") && !c.dataRE().MatchString(server) {
+	server := strings.Join(c.desc.Server.Command, " ")
+	if !c.desc.Unmodified() || !config.uses("data") && !strings.Contains(server, "{data}") && !c.dataRE().MatchString(server) {
 		return ""
 	}
 	suffix := c.line().Text(fresh)
-	return cmp.Or(c.word("config-data"), c.word("data")+suffix)
+	return cmp.Or(c.desc.Config.Data, c.desc.Server.Data+suffix)
 }
 
 // freshCommand returns the server command with its data folder renamed for Fresh, and
@@ -153,7 +153,7 @@ func (c *call) managedData() string {
 // hook may have prepared {dir} for it.
 func (c *call) freshCommand() (server, folders []string) {
 	suffix := c.line().Text(fresh)
-	server = slices.Clone(c.fields["server"])
+	server = slices.Clone(c.desc.Server.Command)
 	if data := c.managedData(); suffix != "" && strings.HasSuffix(data, suffix) {
 		for i, word := range server {
 			server[i] = c.dataRE().ReplaceAllString(word, "${1}"+suffix+"${2}")
@@ -165,9 +165,9 @@ func (c *call) freshCommand() (server, folders []string) {
 		switch {
 		case suffix == "":
 			continue
-		case word == c.word("data"):
+		case word == c.desc.Server.Data:
 			value = word
-		case value == c.word("data"):
+		case value == c.desc.Server.Data:
 		case value == "{dir}" && !c.hooked("start") && !c.hooked("up"):
 			server[i], value = word+"/data", value+"/data"
 		default:
@@ -183,7 +183,7 @@ func (c *call) freshCommand() (server, folders []string) {
 // data and that a folder which stands for {dir} exists.
 func (c *call) prepareData() ([]string, error) {
 	server, folders := c.freshCommand()
-	data := c.word("data")
+	data := c.desc.Server.Data
 	managed := strings.HasPrefix(c.managedData(), data)
 	if c.options.Has(option.DATA_DIR) && (managed || cmp.Or(c.durable(), "memory") != "memory") {
 		suffix := c.line().Text(fresh)
@@ -195,7 +195,7 @@ func (c *call) prepareData() ([]string, error) {
 			return nil, err
 		}
 	}
-	if folders != nil && !managed && !slices.Contains(c.fields["server"], data) {
+	if folders != nil && !managed && !slices.Contains(c.desc.Server.Command, data) {
 		return server, c.everywhere(append([]string{"mkdir", "-p"}, folders...)...)
 	}
 	return server, nil

@@ -11,13 +11,13 @@ import (
 	"raftrig/record"
 )
 
-func (c *call) common() bool { return c.word("frontend") == record.Common }
+func (c *call) common() bool { return c.desc.Capabilities.Frontend == record.Common }
 
 var errNotCommon = exit.Usagef("conformance tests the common front end of a library: give FRONTEND=common to up and to conformance")
 
 func (c *call) checkConformance() error {
-	switch described := c.describesHTTP(); {
-	case !described && c.word("default-reads") == "":
+	switch described := c.desc.HTTP; {
+	case !described && c.desc.Capabilities.DefaultReads == "":
 		return exit.Usagef("conformance does not apply to %s, which has a client of its own: it tests only the common front end and HTTP descriptions", c.Name)
 	case !described && !c.common():
 		return errNotCommon
@@ -35,7 +35,7 @@ func (c *call) conformance() error {
 	if err := c.checkConformance(); err != nil {
 		return err
 	}
-	return c.onClient(nil, slices.Concat([]string{"conformance", "-hosts", "{peers}"}, c.options.Args(option.RULES), c.IfJSON(resultFlag), c.fields["client-flags"]))
+	return c.onClient(nil, slices.Concat([]string{"conformance", "-hosts", "{peers}"}, c.options.Args(option.RULES), c.IfJSON(resultFlag), c.desc.Client.Flags))
 }
 
 // connecting commands use the running cluster's client port.

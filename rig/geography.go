@@ -25,11 +25,11 @@ func (p *Product) SupportsGeography(ctx context.Context) error {
 	if v := c.options.Text(option.WORKLOAD); strings.EqualFold(v, workload.Kubernetes) && !option.WORKLOAD.Row().ForValue(v).Of(p.Name) && !slices.Contains(p.uses, option.WORKLOAD.String()) {
 		return UsageError{Err: UnsupportedError{p.Name, "it has no Kubernetes workload: omit WORKLOAD"}}
 	}
-	if c.wantsNonVoters() && c.word("no-learners")+c.word("fixed-members") != "" {
+	if c.wantsNonVoters() && !c.desc.Capabilities.NonVoters() {
 		return UsageError{Err: UnsupportedError{p.Name, "it has no non-voting members: omit NON_VOTERS"}}
 	}
-	from, served := strings.ToLower(c.options.Text(option.READ_FROM)), c.fields["follower-reads"]
-	level := strings.ToLower(cmp.Or(c.options.Text(option.CONSISTENCY), c.word("default-reads"), "linearizable"))
+	from, served := strings.ToLower(c.options.Text(option.READ_FROM)), c.desc.Capabilities.FollowerReads
+	level := strings.ToLower(cmp.Or(c.options.Text(option.CONSISTENCY), c.desc.Capabilities.DefaultReads, "linearizable"))
 	why := ""
 	switch {
 	case from != "nearest" && from != "all" || slices.Contains(served, level):

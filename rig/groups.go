@@ -27,24 +27,19 @@ func (p *Product) GroupDesign(ctx context.Context) (design string, native bool) 
 	if err != nil {
 		return "", false
 	}
-	return d.word("group-design"), d.word("groups-by-adapter") == ""
+	return d.desc.Groups.Design, !d.desc.Groups.ByAdapter
 }
 
 // LacksGroups reports whether the product runs only one Raft group.
 func (p *Product) LacksGroups(ctx context.Context) bool {
 	d, err := p.describe(ctx)
-	return err == nil && d.maxGroups() <= 1
-}
-
-func (d *description) maxGroups() int {
-	limit, _ := strconv.Atoi(d.word("max-groups"))
-	return limit
+	return err == nil && d.desc.Capabilities.MaxGroups <= 1
 }
 
 // supportsGroups refuses a number of groups that the product or the other options rule out.
 func (c *call) supportsGroups() error {
 	groups, why := c.groups(), ""
-	limit := c.maxGroups()
+	limit := c.desc.Capabilities.MaxGroups
 	switch {
 	case groups == 1:
 		return nil
@@ -74,8 +69,7 @@ func (p *Product) LacksRoomForGroups(ctx context.Context) string {
 	if err != nil || c.groups() == 1 {
 		return ""
 	}
-	kib, _ := strconv.ParseInt(c.word("group-kib"), 10, 64)
-	files, _ := strconv.ParseInt(c.word("group-files"), 10, 64)
+	kib, files := int64(c.desc.Groups.MemoryKiB), int64(c.desc.Groups.OpenFiles)
 	for _, room := range c.hostRooms() {
 		if why := room.lacks(int64(c.groups()), kib<<10, files); why != "" {
 			return why

@@ -22,22 +22,22 @@ func (p *Product) takesFlags(ctx context.Context) bool {
 		return true // the command reports it
 	}
 	d, err := with.describe(ctx)
-	return err != nil || strings.Contains(d.word("server"), probe)
+	return err != nil || d.desc.Server.Mentions(probe)
 }
 
 // ignores reports whether an option does not reach the servers, or their own configuration replaces it.
 func (c *call) ignores(name string) bool {
 	if name == option.SERVER_CONFIG.String() {
-		return !c.hasConfig() && !slices.Contains(c.uses, name)
+		return !c.desc.TakesConfig() && !slices.Contains(c.uses, name)
 	}
-	return slices.Contains(c.fields["ignored"], name) || slices.Contains(c.replacedByConfig(), name) || name == option.SERVER_FLAGS.String() && !c.takesFlags(c.ctx)
+	return slices.Contains(c.desc.Server.Ignored, name) || slices.Contains(c.replacedByConfig(), name) || name == option.SERVER_FLAGS.String() && !c.takesFlags(c.ctx)
 }
 
 // movesData reports whether the user's flags or configuration put the nodes' data outside their folders.
 func (c *call) movesData() bool {
 	flags := c.options.Text(option.SERVER_FLAGS)
-	inside := c.fields["ignored"] == nil && (strings.Contains(flags, "{dir}") || strings.Contains(flags, "{memory}"))
-	return c.word("moved-data") != "" && !inside && c.takesFlags(c.ctx)
+	inside := c.desc.Server.Ignored == nil && (strings.Contains(flags, "{dir}") || strings.Contains(flags, "{memory}"))
+	return c.desc.Server.FlagsMoveData && !inside && c.takesFlags(c.ctx)
 }
 
 // ownEnv has Product.own for the programs that a command runs, one option per line.
@@ -77,7 +77,7 @@ func (c *call) warnOfIgnored() {
 			c.note("%s%s", terminal.WarningLabel(c.Name), text)
 		}
 	}
-	replaced, ignored := c.setByUser(c.replacedByConfig()), c.setByUser(c.fields["ignored"])
+	replaced, ignored := c.setByUser(c.replacedByConfig()), c.setByUser(c.desc.Server.Ignored)
 	flags := option.SERVER_FLAGS.String()
 	warn(len(replaced) > 0, "ignores "+strings.Join(replaced, ", ")+": put the settings in its SERVER_CONFIG")
 	warn(len(c.setByUser([]string{flags})) > 0 && c.ignores(flags), "ignores SERVER_FLAGS: add $(call split,$(SERVER_FLAGS)) to SERVER_CMD in its Makefile")

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"raftrig/internal/option"
+	"raftrig/rig/internal/describe"
 )
 
 func TestWarningsNameOnlyTheUsersOptions(t *testing.T) {
@@ -24,7 +25,7 @@ func TestWarningsNameOnlyTheUsersOptions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := &description{settings: p.Options().Add(option.ProductMakefile, option.ParseVars([]string{"PROFILE=tuned"})...)}
+	d := &description{desc: new(describe.Description), settings: p.Options().Add(option.ProductMakefile, option.ParseVars([]string{"PROFILE=tuned"})...)}
 	c := &call{Product: p, description: d, options: p.optionsWith(d)}
 	if got := c.setByUser([]string{"SNAPSHOT_EVERY", "ELECTION_TIMEOUT", "DURABLE", "PROFILE", "DATA_DIR"}); !slices.Equal(got, []string{"ELECTION_TIMEOUT"}) {
 		t.Error(got)

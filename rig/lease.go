@@ -29,10 +29,10 @@ type lease struct {
 // lease returns when all hosts have accepted it. They remove the folders at its end.
 func (c *call) lease(t *turn, folders []string) (*lease, error) {
 	args := []string{"lease", "-product", c.Name, "-marker", c.frontendMarker(), "-pending", c.turnFile()}
-	if name := c.word("beside"); name != "" {
+	if name := c.desc.Sidecar.Name; name != "" {
 		args = append(args, "-beside", name)
 	}
-	cmd := exec.Command(c.Bin("fleet"), slices.Concat(args, []string{"--"}, folders, []string{"--"}, c.fields["after-stop"])...)
+	cmd := exec.Command(c.Bin("fleet"), slices.Concat(args, []string{"--"}, folders, []string{"--"}, c.desc.Server.AfterStop)...)
 	cmd.Dir, cmd.Env = c.Root, slices.Concat(option.Environ(), c.env(), []string{"PWD=" + c.Root})
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // it must outlive this process group
 	cmd.ExtraFiles = []*os.File{t.addresses}

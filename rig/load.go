@@ -22,14 +22,14 @@ func (c *call) client() error {
 	if asJSON {
 		pushing = c.quiet()
 	}
-	if err := c.pushTo(pushing, "client", slices.Concat(c.fields["client-files"], files)...); err != nil {
+	if err := c.pushTo(pushing, "client", slices.Concat(c.desc.Client.Files, files)...); err != nil {
 		return err
 	}
 	_ = c.current() // it only warns: a single run may well be of the old build
 	if c.options.Has(option.REPEATS) {
 		return c.plan(option.OUT)
 	}
-	args := slices.Concat(c.fields["cluster-flags"], c.fields["window-flags"], []string{"-machines", "{machines}", "-clients", "{clients}"})
+	args := slices.Concat(c.desc.Client.ClusterFlags, c.desc.Client.Window.Flags(), []string{"-machines", "{machines}", "-clients", "{clients}"})
 	if asJSON {
 		args = append(args, "-json")
 	}
@@ -69,11 +69,11 @@ func (c *call) verify() error {
 func (c *call) lacks() error {
 	kinds := strings.Fields(c.options.Text(option.KINDS))
 	if i := slices.Index(kinds, string(fault.Transfer)); i >= 0 { // no host takes part in it
-		if kinds = slices.Delete(kinds, i, i+1); c.word("no-transfer") != "" {
+		if kinds = slices.Delete(kinds, i, i+1); c.desc.Capabilities.NoTransfer {
 			c.printf("%s: a product that can transfer its leadership\n", fault.Transfer)
 		}
 	}
-	if i := slices.Index(kinds, string(fault.Return)); i >= 0 && c.forbidsReturn() {
+	if i := slices.Index(kinds, string(fault.Return)); i >= 0 && !c.desc.Capabilities.Rejoins() {
 		kinds = slices.Delete(kinds, i, i+1)
 		c.printf("%s: a product that allows a removed node to start again\n", fault.Return)
 	}

@@ -11,14 +11,11 @@ import (
 
 // changesMembers returns an error if the product's members are known to be static.
 func (c *call) changesMembers() error {
-	if c.word("fixed-members") != "" {
+	if c.desc.Capabilities.FixedMembers {
 		return exit.Usagef("%s cannot change its members: remove SPARES and the add, remove and replace steps", c.Name)
 	}
 	return nil
 }
-
-// forbidsReturn reports whether the product promises nothing once a removed node runs again.
-func (c *call) forbidsReturn() bool { return c.word("no-return")+c.word("fixed-members") != "" }
 
 // Script returns the steps of FAULTS, whose file counts from the root. The client reports a script
 // that is malformed.
@@ -37,7 +34,7 @@ func (c *call) withSpares() (*call, error) {
 	if !script.ChangesMembers() {
 		return c, nil
 	}
-	if script.Has(fault.Return) && c.word("no-return") != "" {
+	if script.Has(fault.Return) && c.desc.Capabilities.NoReturn {
 		return nil, exit.Usagef("%s does not allow a removed node to start again: remove the return step", c.Name)
 	}
 	if err := c.changesMembers(); err != nil || c.options.Has(option.SPARES) {

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strconv"
-	"strings"
 
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/system/capability"
@@ -34,14 +32,5 @@ func (p *Product) LacksMemory(ctx context.Context) string {
 }
 
 func (c *call) lacksMemory(nodes int) string {
-	total := 0
-	for _, part := range c.fields["shm-mib"] {
-		number, perNode := strings.CutSuffix(part, "/node")
-		mib, _ := strconv.Atoi(number)
-		if perNode {
-			mib *= nodes
-		}
-		total += mib
-	}
-	return capability.SharedMemory(total)(capability.Self)
+	return capability.SharedMemory(c.desc.Server.SharedMemory.MiB(nodes))(capability.Self)
 }

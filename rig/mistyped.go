@@ -23,9 +23,9 @@ func (c *call) checkLines() error {
 	}
 	files := makefile.Own(c.Folder)
 	format := makefile.Format{Names: declarations, Families: []string{"SERVER_ENV"}, UsedElsewhere: c.usedOutsideMakefile}
-	if c.describesHTTP() || slices.ContainsFunc(files, func(f makefile.File) bool { return f.Has("HTTP_WRITE") && f.Has("HTTP_WRITE_OK") }) {
+	if c.desc.HTTP || slices.ContainsFunc(files, func(f makefile.File) bool { return f.Has("HTTP_WRITE") && f.Has("HTTP_WRITE_OK") }) {
 		format.Names, format.Families = slices.Concat(declarations, httpapi.Variables()), append(format.Families, "HTTP_HEADER")
-	} else if c.fields["durabilities"] == nil {
+	} else if c.desc.Capabilities.Durabilities == nil {
 		return nil
 	}
 	for _, f := range files {
@@ -39,5 +39,5 @@ func (c *call) checkLines() error {
 // usedOutsideMakefile reports whether a name is an option, a placeholder of SERVER_CONFIG, a target or a file.
 func (c *call) usedOutsideMakefile(name string) bool {
 	config, _ := c.template() // a start reports it
-	return option.Lookup(name) != nil || config.uses(name) || option.IsCommand(name) || c.rules[name].recipeFrom != "" || osfile.Exists(filepath.Join(c.Folder, name))
+	return option.Lookup(name) != nil || config.uses(name) || option.IsCommand(name) || c.desc.Targets[name].RecipeFile != "" || osfile.Exists(filepath.Join(c.Folder, name))
 }

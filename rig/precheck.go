@@ -58,7 +58,7 @@ func (p *Product) Precheck(ctx context.Context, command string) error {
 		return err
 	}
 	// A Makefile may set knobs in the client's flags.
-	if slices.ContainsFunc(c.fields["cluster-flags"], func(word string) bool {
+	if slices.ContainsFunc(c.desc.Client.ClusterFlags, func(word string) bool {
 		name, _, _ := strings.Cut(word, "=")
 		return strings.HasPrefix(name, "-") && option.IsKnob(strings.TrimLeft(name, "-"))
 	}) {
@@ -76,7 +76,7 @@ func (p *Product) PrecheckCommand(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	if _, known := d.rules[name]; !known {
+	if _, known := d.desc.Targets[name]; !known {
 		return exit.Usagef("%s has no command %q: raftrig %s help lists them", p.Name, name, p.Name)
 	}
 	return nil
@@ -204,9 +204,9 @@ func (p *Product) PrecheckClient(ctx context.Context, s Streams, command string,
 
 // askCheck returns the client's refusal of arguments. Other failures are left to the command itself.
 func (c *call) askCheck(args []string) error {
-	check := []string{"client", "-product", c.Name, "--", c.word("client"), "check"}
+	check := []string{"client", "-product", c.Name, "--", c.desc.Client.Program, "check"}
 	var said Capture
-	err := c.fleet(said.Streams(nil), slices.Concat(check, c.fields["cluster-flags"], args)...)
+	err := c.fleet(said.Streams(nil), slices.Concat(check, c.desc.Client.ClusterFlags, args)...)
 	// If even its help fails, the refusal is fleet's.
 	if !errors.Is(err, ExitError(2)) || c.fleet(Streams{}, append(check, "-help")...) != nil {
 		return nil

@@ -11,10 +11,10 @@ import (
 	"sync"
 	"time"
 
+	"raftrig/internal/catalog"
 	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/osfile"
-	"raftrig/internal/text/typed"
 )
 
 // Product is a product with a set of options. Its methods may be called concurrently.
@@ -133,7 +133,7 @@ func (p *Product) Supports(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if why := c.word("unsupported"); why != "" {
+	if why := c.desc.Capabilities.Unsupported; why != "" {
 		return UsageError{Err: UnsupportedError{p.Name, why}}
 	}
 	return p.SupportsGeography(ctx)
@@ -154,7 +154,7 @@ func (p *Product) Missing(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if why := d.word("missing"); why != "" {
+	if why := d.desc.Missing; why != "" {
 		return fmt.Sprintf("no %s server: %s", p.Name, why), nil
 	}
 	return "", nil
@@ -166,13 +166,22 @@ func (p *Product) Cold(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	return typed.Duration(d.word("cold"))
+	return d.desc.Server.Cold.Value, d.desc.Server.Cold.Err
+}
+
+// Capabilities returns what the product can do with its options. It builds and starts nothing.
+func (p *Product) Capabilities(ctx context.Context) (catalog.Capabilities, error) {
+	d, err := p.describe(ctx)
+	if err != nil {
+		return catalog.Capabilities{}, err
+	}
+	return d.desc.Capabilities, nil
 }
 
 // FixedMembers reports whether the Makefile declares that the cluster cannot change its members.
 func (p *Product) FixedMembers(ctx context.Context) bool {
 	d, err := p.describe(ctx)
-	return err == nil && d.word("fixed-members") != ""
+	return err == nil && d.desc.Capabilities.FixedMembers
 }
 
 // Do carries out a command with everything that it depends on, such as the build.

@@ -18,7 +18,7 @@ func (c *call) recalls() bool {
 // line: the LOGIN and the certificates in .env are the cluster's, and must not go to another server.
 func (c *call) recall() error {
 	line := c.line()
-	argv := slices.Concat([]string{c.word("client"), "diagnose"}, c.IfJSON(resultFlag), line.Args(searchOptions...),
+	argv := slices.Concat([]string{c.desc.Client.Program, "diagnose"}, c.IfJSON(resultFlag), line.Args(searchOptions...),
 		line.Args(option.CACERT, option.CERT, option.KEY, option.LOGIN),
 		line.Args(option.ENDPOINTS, option.MONITOR_AT, option.MEASURE, option.RATE, option.SIZE)) // which the client refuses
 	if value := line.Text(option.FOREIGN); value != "" {

@@ -17,7 +17,7 @@ func (c *call) checkRelease(name string) error {
 		return nil
 	}
 	nodes, _ := c.processes()
-	want := c.serverFile(c.fields["server"])
+	want := c.serverFile(c.desc.Server.Command)
 	for _, n := range nodes {
 		if runs := c.serverFile(n.Argv); n.Alive() && runs != want {
 			return exit.Usagef("%s: node %d runs another build: stop the cluster, and give the option to up", option.SERVER_VERSION.Is(version), n.Node)

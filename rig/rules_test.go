@@ -1,6 +1,7 @@
 package rig
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -44,7 +45,7 @@ func TestRulesCompleteTheDescription(t *testing.T) {
 		{"openraft", "SERVER_FLAGS=--max-payload=1", "window-flags", "^$"},
 		{"openraft", "SERVER_BIN=" + root + "/old", "server", `--peers \S+ --voters`},
 		{"openraft", "SERVER_BIN=" + root + "/new", "server", "--shared {shared}"},
-		{"aeron", "", "shm-mib", "^784/node$"},
+		{"aeron", "", "shm-mib", "^{FixedMiB:0 PerNodeMiB:784}$"},
 		{"aeron", "", "beside-cmd", "{cores} --mtu 8192"},
 		{"aeron", far, "server", "--mtu 1408"},
 		{"aeron", "PROFILE=stock", "server", "--mtu 1408"},
@@ -61,7 +62,14 @@ func TestRulesCompleteTheDescription(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := d.word(c.field); !regexp.MustCompile(c.want).MatchString(got) || strings.Contains(got, derive.Placeholder) {
+		got := map[string]string{
+			"server":       strings.Join(d.desc.Server.Command, " "),
+			"beside-cmd":   strings.Join(d.desc.Sidecar.Command, " "),
+			"window-flags": strings.Join(d.desc.Client.Window.Flags(), " "),
+			"unsupported":  d.desc.Capabilities.Unsupported,
+			"shm-mib":      fmt.Sprintf("%+v", d.desc.Server.SharedMemory),
+		}[c.field]
+		if !regexp.MustCompile(c.want).MatchString(got) || strings.Contains(got, derive.Placeholder) {
 			t.Errorf("%s %s: %s is %q, want %q", c.product, c.options, c.field, got, c.want)
 		}
 	}

@@ -88,7 +88,7 @@ func (c *call) variable() (names []string, err error) {
 		if !unset(option.Named(name)) || c.options.On(option.STOCK) || c.ignores(name) || fixedTiming && option.In(name, option.ELECTION_TIMEOUT) {
 			continue
 		}
-		if a, b := c.supported(samples[0]), c.supported(samples[1]); a != nil && b != nil && a.word("server") != b.word("server") {
+		if a, b := c.supported(samples[0]), c.supported(samples[1]); a != nil && b != nil && !slices.Equal(a.desc.Server.Command, b.desc.Server.Command) {
 			names = append(names, name)
 		}
 	}
@@ -116,11 +116,11 @@ func (c *call) loadsWith(options, knobs, given []string) bool {
 		return false
 	}
 	if name, _, _ := strings.Cut(options[0], "="); !slices.Contains(knobs, name) {
-		if with.word("client-flags") == c.word("client-flags") {
+		if slices.Equal(with.desc.Client.Flags, c.desc.Client.Flags) {
 			return false
 		}
 		options = nil // the Makefile passes it on
 	}
-	return c.pushTo(c.quiet(), "client", c.fields["client-files"]...) == nil &&
+	return c.pushTo(c.quiet(), "client", c.desc.Client.Files...) == nil &&
 		with.askCheck(slices.Concat(strings.Fields(c.options.Text(option.FLAGS)), options, given, []string{"MODE=open", "RATE=100"})) == nil
 }

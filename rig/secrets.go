@@ -13,6 +13,7 @@ import (
 	"raftrig/internal/text/makefile"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/text/textfile"
+	"raftrig/rig/internal/describe"
 )
 
 var (
@@ -27,7 +28,7 @@ var (
 // SERVER_CONFIG's placeholders, if make was asked for them.
 func (c *call) learnSecrets(config map[string]string) (secrets, given []string) {
 	text := ""
-	if c.hasConfig() {
+	if c.desc.TakesConfig() {
 		text = regularFile(c.configFile()) // not c.template, which would keep a file that the build may yet change
 	}
 	var makefiles []string
@@ -44,9 +45,9 @@ func (c *call) learnSecrets(config map[string]string) (secrets, given []string) 
 		return cmp.Or(config[name], variables[name], "\x00")
 	})
 	// The working directory's variable looks like that of a password.
-	server := slices.DeleteFunc(slices.Clone(c.fields["server"]), func(word string) bool { return strings.HasPrefix(word, workdirPrefix) })
+	server := slices.DeleteFunc(slices.Clone(c.desc.Server.Command), func(word string) bool { return strings.HasPrefix(word, describe.WorkdirPrefix) })
 	env, _ := splitCommand(server)
-	described, _ := httpapi.SplitArgs(c.fields["client-flags"])
+	described, _ := httpapi.SplitArgs(c.desc.Client.Flags)
 	given = c.givenValues(server, text, described)
 	secret.LearnGiven(given...)
 	text += "\n" + strings.Join(env, "\n")
@@ -71,12 +72,12 @@ func (c *call) learnSecrets(config map[string]string) (secrets, given []string) 
 // givenValues returns the values of the user's own that reach the servers, in any place and under any name.
 func (c *call) givenValues(server []string, config string, described map[string]string) []string {
 	if c.builtIn() { // its flags are the product's, whose names show what they hold
-		server = c.fields["server-env"]
+		server = c.desc.Server.Env
 	}
 	values := secret.ConfigValues(config)
 	for _, word := range server {
 		if !strings.HasPrefix(word, c.Root+"/") && !strings.HasPrefix(word, c.Folder+"/") {
-			values = append(values, secret.Values(strings.ReplaceAll(word, c.word("data"), ""))...)
+			values = append(values, secret.Values(strings.ReplaceAll(word, c.desc.Server.Data, ""))...)
 		}
 	}
 	for name, text := range described {

@@ -3,37 +3,15 @@ package rig
 import (
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	launch "raftrig/internal/host/started"
 	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
+	"raftrig/rig/internal/describe"
 )
 
-// The field "server" is a command as a shell writes it: assignments, and then the program with its
-// arguments. SERVER_ENV.NAME and SERVER_WORKDIR become such assignments, so that whatever looks for
-// the data folder or an option in the command covers them too.
-
-// workdirPrefix begins the assignment that stands for SERVER_WORKDIR.
-const workdirPrefix = "PWD="
-
 var assignmentRE = regexp.MustCompile(`^[A-Za-z_][\w.-]*=`)
-
-// prependEnvironment adds SERVER_ENV.NAME and SERVER_WORKDIR to the field "server".
-func (d *description) prependEnvironment() {
-	var assignments []string
-	for _, word := range d.fields["server-env"] {
-		word = strings.TrimSpace(word) // a comment at the end of a line leaves its spaces
-		if dir, ok := strings.CutPrefix(word, "SERVER_WORKDIR="); ok {
-			word = workdirPrefix + dir
-		}
-		assignments = append(assignments, strings.TrimPrefix(word, "SERVER_ENV."))
-	}
-	if slices.Sort(assignments); d.fields["server"] != nil {
-		d.fields["server"] = append(assignments, d.fields["server"]...)
-	}
-}
 
 // splitCommand separates the leading assignments from the program and its arguments.
 func splitCommand(words []string) (assignments, argv []string) {
@@ -55,7 +33,7 @@ func (c *call) takeEnvironment(server []string, setup *launch.Setup) []string {
 		if rest, ok := strings.CutPrefix(value, c.Root); ok && (rest == "" || rest[0] == '/') { // each host has its own root
 			value = "{root}" + rest
 		}
-		if name+"=" == workdirPrefix {
+		if name+"=" == describe.WorkdirPrefix {
 			setup.Workdir = value
 		} else {
 			setup.Env = append(setup.Env, name+"="+value)
@@ -73,20 +51,20 @@ func (c *call) checkCommand() error {
 }
 
 func (d *description) commandMistake() string {
-	if text := d.word("shell-command"); text != "" {
+	if text := d.desc.Server.Unsplittable; text != "" {
 		return "SERVER_CMD: " + shellMistake(text)
 	}
-	for _, word := range d.fields["server-env"] {
+	for _, word := range d.desc.Server.Env {
 		if name, _, _ := strings.Cut(word, "="); !assignmentRE.MatchString(strings.TrimPrefix(word, "SERVER_ENV.")) {
 			return name + ": a variable's name must follow the dot, as in SERVER_ENV.LOG_LEVEL = info"
 		}
 	}
-	assignments, argv := splitCommand(d.fields["server"])
+	assignments, argv := splitCommand(d.desc.Server.Command)
 	if assignments != nil && len(argv) == 0 {
 		return "SERVER_CMD: it names no program: add $(SERVER_BIN) and its arguments"
 	}
 	for _, assignment := range assignments {
-		if dir, ok := strings.CutPrefix(assignment, workdirPrefix); ok && strings.IndexAny(dir, "/~{") != 0 {
+		if dir, ok := strings.CutPrefix(assignment, describe.WorkdirPrefix); ok && strings.IndexAny(dir, "/~{") != 0 {
 			return "SERVER_WORKDIR: expected {data}, a folder in it or an absolute path, as in SERVER_WORKDIR = {data}"
 		}
 		if name, value, _ := strings.Cut(assignment, "="); option.IsRuntimeVariable(name) {

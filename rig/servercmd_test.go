@@ -10,6 +10,7 @@ import (
 
 	launch "raftrig/internal/host/started"
 	"raftrig/internal/testkit/short"
+	"raftrig/rig/internal/describe"
 )
 
 // describedBy returns the call of a product whose Makefile has these lines.
@@ -31,7 +32,7 @@ func describedBy(t *testing.T, lines string) *call {
 	}
 	p := &Product{Folder: folder}
 	p.Root = folder
-	return &call{Product: p, description: parseDescription(out)}
+	return &call{Product: p, description: &description{desc: describe.Parse(out, folder, folder)}}
 }
 
 func TestCommandWithEnvironment(t *testing.T) {
@@ -46,7 +47,7 @@ func TestCommandWithEnvironment(t *testing.T) {
 	} {
 		c := describedBy(t, lines)
 		var setup launch.Setup
-		argv := c.takeEnvironment(c.fields["server"], &setup)
+		argv := c.takeEnvironment(c.desc.Server.Command, &setup)
 		if got := fmt.Sprintf("%q %q %q", setup.Env, setup.Workdir, argv); got != want || c.checkCommand() != nil {
 			t.Errorf("%s: got %s (%v), want %s", lines, got, c.checkCommand(), want)
 		}

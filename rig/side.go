@@ -20,14 +20,14 @@ func (p *Product) Side(ctx context.Context, side string) ([]string, error) {
 	}
 	path := filepath.Clean(c.fromRoot(side))
 	info, err := os.Stat(path)
-	isFile, program := err == nil && info.Mode().IsRegular(), c.word("program-option")
+	isFile, program := err == nil && info.Mode().IsRegular(), c.desc.Server.ProgramOption
 	executable := isFile && info.Mode()&0o111 != 0
 	switch {
 	case executable && program != "":
 		return c.programSide(program, path)
 	case isFile && !executable && c.has(option.SERVER_CONFIG):
 		return []string{"SERVER_CONFIG=" + path}, nil
-	case c.rules["variant"].recipeFrom != "" || len(c.rules["variant"].prerequisites) > 0 || option.VariantTarget(c.Name, side) != "variant":
+	case c.desc.Targets["variant"].RecipeFile != "" || len(c.desc.Targets["variant"].Prerequisites) > 0 || option.VariantTarget(c.Name, side) != "variant":
 		return nil, nil
 	case program == "":
 		return nil, fmt.Errorf("%s cannot run another server: set SERVER_PROGRAM in its Makefile, or add a rule variant", c.Name)
@@ -49,7 +49,7 @@ func (c *call) programSide(name, path string) ([]string, error) {
 		return append(options, option.SERVER_VERSION.Is("")), nil
 	}
 	// Both sides would run the same program if the command did not depend on it.
-	if a, b := c.supported(options...), c.supported(name+"="+os.DevNull); a != nil && b != nil && a.word("server") == b.word("server") {
+	if a, b := c.supported(options...), c.supported(name+"="+os.DevNull); a != nil && b != nil && slices.Equal(a.desc.Server.Command, b.desc.Server.Command) {
 		return nil, fmt.Errorf("%s would not run it: start $(SERVER_BIN) in SERVER_CMD, and do not set SERVER_BIN", c.Name)
 	}
 	p, err := c.With(options...)

@@ -14,7 +14,7 @@ func (c *call) serverOptions() string {
 	options := []string{}
 	names := slices.Concat(option.Names(), c.uses, []string{"SERVER_BIN", "SERVER_CMD"})
 	config, _ := c.template() // the start has reported its error
-	for _, v := range slices.Concat(option.ParseVars(c.fields["server-env"]), c.vars) {
+	for _, v := range slices.Concat(option.ParseVars(c.desc.Server.Env), c.vars) {
 		if strings.HasPrefix(v.Name, option.ServerEnv) || config.uses(v.Name) {
 			names = append(names, v.Name)
 		}

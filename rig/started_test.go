@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftrig/internal/option"
+	"raftrig/rig/internal/describe"
 )
 
 func TestServerOptions(t *testing.T) {
@@ -31,7 +32,7 @@ func TestServerOptions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d := &description{settings: p.Options().Add(option.ProductMakefile, option.ParseVars([]string{"DURABLE=written", "PORT=8410"})...)}
+		d := &description{desc: new(describe.Description), settings: p.Options().Add(option.ProductMakefile, option.ParseVars([]string{"DURABLE=written", "PORT=8410"})...)}
 		if got := (&call{Product: p, description: d, options: p.optionsWith(d)}).serverOptions(); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.product, got, c.want)
 		}

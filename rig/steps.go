@@ -67,7 +67,7 @@ func init() {
 // after lists the commands that run before one. Where nodes form a cluster by
 // themselves, up is start.
 func (d *description) after(command string) []string {
-	if command == "up" && d.word("form") == "" {
+	if command == "up" && d.desc.Client.Form == nil {
 		return []string{"start"}
 	}
 	return steps[command].after

@@ -3,7 +3,6 @@ package rig
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
@@ -26,12 +25,12 @@ func (p *Product) Takes(ctx context.Context, name string) bool {
 		return true
 	}
 	switch config, _ := c.template(); { // a start reports its error
-	case config.uses(name) || slices.Contains(c.fields["server"], "--durable"):
+	case config.uses(name) || slices.Contains(c.desc.Server.Command, "--durable"):
 		return true
 	case name == option.DATA_DIR.String():
-		return strings.Contains(c.word("server"), c.word("data")) || c.managedData() != ""
+		return c.desc.Server.Mentions(c.desc.Server.Data) || c.managedData() != ""
 	}
-	return name == option.DURABLE.String() && (c.word("durabilities") != "" || c.describesHTTP())
+	return name == option.DURABLE.String() && (c.desc.Capabilities.Durabilities != nil || c.desc.HTTP)
 }
 
 // inConfig reports whether SERVER_CONFIG has a placeholder of that name.

@@ -55,7 +55,7 @@ func (p *Product) OnCluster(ctx context.Context, s Streams, check func(temporary
 }
 
 func (c *call) onTemporary(turn *turn, use func(*Product, Streams) error) error {
-	if c.word("missing") != "" { // the build has said what
+	if c.desc.Missing != "" { // the build has said what
 		return fmt.Errorf("no %s cluster is running, and this host cannot build its server", c.Name)
 	}
 	if c.options.From(option.PrivateFleet).Has(option.TOPOLOGY) { // it cannot see the clusters outside
@@ -94,7 +94,7 @@ func (c *call) notef(format string, args ...any) {
 
 // claimUnstarted returns the turn if a cluster is to be started, and otherwise nil.
 func (c *call) claimUnstarted() (*turn, error) {
-	if c.options.On(option.FOREIGN) || c.existing() || c.fields["server"] == nil || c.ownsClient() {
+	if c.options.On(option.FOREIGN) || c.existing() || c.desc.Server.Command == nil || c.ownsClient() {
 		return nil, nil
 	}
 	if c.options.Has(fresh) { // a hook runs this client for the command that has the turn
@@ -124,9 +124,9 @@ func (d *description) ownsClient() bool {
 	starts = func(target string) bool {
 		visited := seen[target]
 		seen[target] = true
-		return target == "up" || target == "start" || !visited && slices.ContainsFunc(d.rules[target].prerequisites, starts)
+		return target == "up" || target == "start" || !visited && slices.ContainsFunc(d.desc.Targets[target].Prerequisites, starts)
 	}
-	return filepath.Base(d.rules["client"].recipeFrom) != "common.mk" || starts("client")
+	return !d.desc.Targets["client"].HasCommonRecipe() || starts("client")
 }
 
 // started reports whether a node was started and not stopped, or is one of an existing cluster.

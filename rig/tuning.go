@@ -14,9 +14,9 @@ import (
 // try returns the user's TRY, or else the TUNABLE of a Makefile.
 func (c *call) try() string {
 	if slices.Contains(c.uses, option.TRY.String()) { // the Makefile has the name for something else
-		return c.word("tunable")
+		return c.desc.Tunable
 	}
-	return cmp.Or(c.options.Text(option.TRY), c.word("tunable"))
+	return cmp.Or(c.options.Text(option.TRY), c.desc.Tunable)
 }
 
 // extended returns the options to which a variant adds words. A plan cannot read the Makefile's values itself.
@@ -97,5 +97,5 @@ func (c *call) checkReaches(s tunable.Setting) error {
 func (c *call) launch() string {
 	config, _ := c.template()
 	variables, _ := c.optionsIn(config) // a start reports both errors
-	return fmt.Sprint(strings.Join(slices.Concat(c.fields["server"], c.fields["beside-cmd"], c.fields["client-flags"]), "\x00"), config, variables)
+	return fmt.Sprint(strings.Join(slices.Concat(c.desc.Server.Command, c.desc.Sidecar.Command, c.desc.Client.Flags), "\x00"), config, variables)
 }

@@ -5,8 +5,6 @@
 package derive
 
 import (
-	"fmt"
-
 	"raftrig/internal/option"
 	"raftrig/record"
 )
@@ -53,16 +51,4 @@ type Settings struct {
 	WindowWrites   int
 	WindowSettings string
 	ShmPerNodeMiB  int
-}
-
-// Variables returns the values of those variables, by name. Zero becomes an empty value.
-func (s Settings) Variables() map[string]string {
-	values := map[string]string{"UNSUPPORTED": s.Unsupported, "WINDOW_WRITES": "", "WINDOW_SETTINGS": s.WindowSettings, "SHM_MIB": ""}
-	if s.WindowWrites > 0 {
-		values["WINDOW_WRITES"] = fmt.Sprint(s.WindowWrites)
-	}
-	if s.ShmPerNodeMiB > 0 {
-		values["SHM_MIB"] = fmt.Sprint(s.ShmPerNodeMiB, "/node")
-	}
-	return values
 }
