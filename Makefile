@@ -58,9 +58,6 @@ stamp = -ldflags $(call quote,-w -X raftrig/record.Commit=$(COMMIT))
 
 bin/raftrig bin/fleet bin/detect bin/bench bin/http-client bin/aeron-model: FORCE | go
 	@$(call program,$(stamp) ./cmd/$(@F))
-# Copies of sweep/pull-request.yml from earlier releases run raftrig by this name.
-bin/sweep: bin/raftrig
-	@[ $(INTO)$< -ef $(INTO)$@ ] || { $(call rig-ours,$(INTO)$@) && ln -f $(INTO)$< $(INTO)$@; }
 bin/common-client: FORCE | go
 	@$(call program,$(stamp) ./gateway/cmd/common-client)
 # Without the commit: the same code makes the same server, which says so.

@@ -32,13 +32,7 @@ is_other_go_build() {
 }
 
 is_link() {
-  old=$(readlink -- "$file") || return
-  if [ -e "$note" ]; then
-    [ "$old" = "$(cat -- "$note")" ]
-  else # earlier releases kept no note, and made absolute links before each start
-    product=${name%-server*}
-    [ "${old#/}" != "$old" ] && { [ -e "$bin/../run/$product/cluster" ] || [ -d "$bin/../results/$product" ] || [ ! -e "$file" ]; }
-  fi
+  [ -e "$note" ] && linked=$(readlink -- "$file") && [ "$linked" = "$(cat -- "$note")" ]
 }
 
 refuse() {

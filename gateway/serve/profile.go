@@ -27,7 +27,7 @@ func (c *command) applyProfile(p Program) error {
 		return nil
 	case c.Profile != record.Stock:
 		return usage("-profile %q: expected %s or %s", c.Profile, record.Stock, record.Tuned)
-	case p.Stock == nil: // sweeps of every release recognize these two lines: see refusedRE in internal/study/engine
+	case p.Stock == nil:
 		return usage("-profile stock: n/a: %s has no stock profile", p.Name)
 	case p.Stock.Unsupported[c.Durable] != "":
 		return usage("-profile stock with -durable %s: n/a: %s", c.Durable, p.Stock.Unsupported[c.Durable])

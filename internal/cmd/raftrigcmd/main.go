@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"slices"
 	"syscall"
 
@@ -31,11 +30,7 @@ func Main() {
 	ctx, again := interrupt.Watch()
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a closed pipe must not prevent the clean-up
 	s := &session{ctx: ctx, Streams: rig.Streams{Stdout: os.Stdout, Stderr: os.Stderr, Again: again, Last: true}}
-	args := os.Args[1:]
-	if filepath.Base(os.Args[0]) == "sweep" { // bin/sweep is a link
-		args = append([]string{"sweep"}, args...)
-	}
-	err := s.run(args)
+	err := s.run(os.Args[1:])
 	s.openScreen(nil) // an early error is fitted and colored too
 	status := s.status(err)
 	if s.closeScreen != nil {
@@ -75,9 +70,6 @@ func (s *session) run(args []string) (err error) {
 	if len(args) > 0 && args[0] == "record" {
 		signal.Reset() // there is nothing to clean up, and checking a history can take long
 		return recordcmd.Run(args[1:], s.Stdout, s.Stderr)
-	}
-	if len(args) > 1 && args[0] == "sweep" && args[1] == "ab" && s.here() == "" {
-		args = sweepcmd.Expand(args[2:])
 	}
 	if len(args) > 0 && args[0] == "sweep" && s.here() == "" { // in a product's folder, it measures
 		return sweepcmd.Run(s.ctx, args[1:], s.Stdout, s.Stderr)

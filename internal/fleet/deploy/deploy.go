@@ -284,10 +284,7 @@ func (r *Rig) Extend(ctx context.Context) error {
 // arguments are those of terraform plan that the settings ask for.
 func (r *Rig) arguments(public string) []string {
 	args := []string{"-var-file=" + r.Topology + ".tfvars", fmt.Sprintf("-var=nodes=%d", r.Nodes), fmt.Sprintf("-var=clients=%d", r.Clients),
-		"-var=ssh_public_key=" + public}
-	if r.Spares > 0 { // terraform files of an earlier release lack the variable
-		args = append(args, fmt.Sprintf("-var=spares=%d", r.Spares))
-	}
+		"-var=ssh_public_key=" + public, fmt.Sprintf("-var=spares=%d", r.Spares)}
 	for name, value := range r.variables() {
 		if *value != "" {
 			args = append(args, "-var="+name+"="+*value)

@@ -66,7 +66,7 @@ func (r *Rig) approve(ctx context.Context, p *plan, file string, h *hosts, key s
 	case found.warned && r.interactive():
 		err = r.agree(ctx, "deploy despite these warnings?")
 	}
-	if arch := found.hosts.Arch; err == nil && r.Builder != nil && arch != "" && arch != runtime.GOARCH {
+	if arch := found.hosts.Arch; err == nil && r.Builder != nil && arch != runtime.GOARCH {
 		err = r.Builder.CrossCompile(ctx, arch)
 	}
 	if err == nil {
@@ -96,7 +96,7 @@ func (r *Rig) preflight(ctx context.Context, plan string, h *hosts, key string) 
 	}
 	hosts := shown.Planned.Outputs.Platform.Value
 	warnings := r.checkLogin(ctx, key)
-	builds := r.Builder != nil && hosts.Arch != ""
+	builds := r.Builder != nil
 	if builds {
 		obstacles, err := r.checkProducts(ctx, hosts)
 		if err != nil {
@@ -156,9 +156,6 @@ func (r *Rig) checkLogin(ctx context.Context, key string) (warnings []error) {
 // checkPrograms checks those in bin/ against the hosts. An error means that no command
 // could run on them; unfit lists the servers that could not.
 func checkPrograms(root string, hosts ssh.Platform) (unfit []error, err error) {
-	if hosts.Arch == "" { // terraform files of an earlier release
-		return nil, nil
-	}
 	servers, _ := fs.Glob(os.DirFS(root), "bin/*-server")
 	for _, server := range servers {
 		var e *ssh.UnfitError

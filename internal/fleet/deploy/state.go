@@ -103,7 +103,7 @@ type hosts struct {
 	key      string // the public half of what they know
 	cost     string
 	nodeType string // instance type of node 1
-	arch     string // empty in states of earlier releases, which are all amd64
+	arch     string
 }
 
 // hosts reads the fleet from the resources, for a host whose making failed is
@@ -128,6 +128,7 @@ func (st *state) hosts() *hosts {
 	}
 	if len(found) > 0 {
 		h.nodes = cmp.Or(h.nodes, inventory.DefaultNodes) // older ones did not say
+		h.arch = cmp.Or(h.arch, "amd64")                  // nor this, and had no other
 	}
 	h.clients = min(cmp.Or(st.Outputs.Clients.Value, 1), inventory.MaxClients)
 	h.spares = max(0, st.Outputs.Spares.Value)

@@ -72,18 +72,6 @@ func TestPullRequest(t *testing.T) {
 	}
 }
 
-// Copies of the workflow of ff81f9e2 check out the newest raftrig, and run these commands.
-func TestEarlierWorkflow(t *testing.T) {
-	short.Skip(t, "a real cluster")
-	r := newRunner(t, repositories["library"], "true")
-	r.steps = []string{"git -C new worktree add --detach ../old HEAD^", "make -C raftrig bin/sweep hashiraft.build",
-		`cd raftrig && bin/sweep ab -product hashiraft -a ../old -b ../new -pairs 7 -- THREADS=1 WARMUP=0s MEASURE=0.5s PAUSE=0s >>$GITHUB_STEP_SUMMARY`}
-	r.env = slices.DeleteFunc(r.env, func(v string) bool { return strings.HasPrefix(v, "THRESHOLD=") })
-	if status, summary, log := r.runWorkflow(); !strings.Contains(summary, "A median") || !strings.Contains(log, "pair 7 of 7") {
-		t.Errorf("exit status %d with the summary\n%s\nand the log\n%s", status, summary, log)
-	}
-}
-
 // runner is the workspace of a CI job.
 type runner struct {
 	t     *testing.T

@@ -165,9 +165,6 @@ func (e *Engine) Fresh(ctx context.Context, use func() error, vars ...string) er
 	if err != nil && ctx.Err() != nil && !errors.As(err, new(rig.LeftError)) {
 		return ErrInterrupted
 	}
-	if why := refusedProfile(said.Message); why != "" && errors.As(err, new(rig.ExitError)) && !errors.As(err, new(rig.LeftError)) {
-		return rig.UnsupportedError{Product: e.Name, Reason: why}
-	}
 	return errors.Join(used, said.Explain(err))
 }
 

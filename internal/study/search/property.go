@@ -98,9 +98,6 @@ func neverChecked(failOn, checked []string) (never []string) {
 	if len(among(failOn, checked)) == 0 {
 		return failOn
 	}
-	if len(among(ofData, failOn)) == len(ofData) { // scripts of older releases spell out that group
-		failOn = slices.Concat(failOn, safety)
-	}
 	for _, group := range [][]string{safety, liveness} {
 		if named := among(group, failOn); len(named) < len(group) {
 			never = append(never, slices.DeleteFunc(named, func(name string) bool { return slices.Contains(checked, name) })...)

@@ -220,10 +220,10 @@ func TestLinksToPrograms(t *testing.T) {
 	dir := t.TempDir()
 	program := dir + "/program"
 	plant(t, dir, "program", mine, "bin/file-server", mine, "bin/relative-server", "-> ../program", "bin/absolute-server", "-> "+program,
-		"bin/earlier-server", "-> "+program, "results/earlier/a.json", "")
+		"bin/unnoted-server", "-> "+program, "results/unnoted/a.json", "")
 	run(t, true, dir, script(t, "built.sh"), "bin/our-server", program)
 	plant(t, dir, "bin/our-server", "-> "+program)
-	for name, replaceable := range map[string]bool{"file": false, "relative": false, "absolute": false, "earlier": true, "our": true} {
+	for name, replaceable := range map[string]bool{"file": false, "relative": false, "absolute": false, "unnoted": false, "our": true} {
 		run(t, replaceable, dir, script(t, "built.sh"), "bin/"+name+"-server", "/another")
 	}
 }
