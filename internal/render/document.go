@@ -10,11 +10,12 @@ import (
 // Document is a sequence of blocks, which are separated by empty lines. Empty blocks are left out.
 type Document []Block
 
-// Block is a [Heading], [Table], [Styled], [Lines], [Notes], [Code] or [Source]. Its methods return lines.
+// Block is a [Heading], [Table], [Styled], [Lines], [Notes], [Code] or [Source], or a table of package
+// results/table.
 type Block interface {
-	// text fits the block to width, unless that is 0.
-	text(width int) []string
-	markdown() []string
+	// TextLines fits the block to width, unless that is 0.
+	TextLines(width int) []string
+	MarkdownLines() []string
 }
 
 // Document implements Result.
@@ -25,7 +26,7 @@ func (d Document) Text(width int) string {
 	var b strings.Builder
 	attached := true
 	for _, block := range d {
-		lines := block.text(width)
+		lines := block.TextLines(width)
 		if len(lines) == 0 {
 			continue
 		}
@@ -42,7 +43,7 @@ func (d Document) Text(width int) string {
 func (d Document) Markdown() string {
 	var blocks []string
 	for _, block := range d {
-		if lines := block.markdown(); len(lines) > 0 {
+		if lines := block.MarkdownLines(); len(lines) > 0 {
 			blocks = append(blocks, strings.Join(lines, "\n")+"\n")
 		}
 	}
@@ -52,20 +53,20 @@ func (d Document) Markdown() string {
 // Heading is the title of the blocks after it. It has no final punctuation.
 type Heading string
 
-func (h Heading) text(width int) []string { return Lines{string(h) + ":"}.text(width) }
-func (h Heading) markdown() []string      { return []string{"### " + cell.Markdown(string(h))} }
+func (h Heading) TextLines(width int) []string { return Lines{string(h) + ":"}.TextLines(width) }
+func (h Heading) MarkdownLines() []string      { return []string{"### " + cell.Markdown(string(h))} }
 
 // Lines are sentences. Each is a line of text, and a paragraph in Markdown.
 type Lines []string
 
-func (l Lines) text(width int) (lines []string) {
+func (l Lines) TextLines(width int) (lines []string) {
 	for _, line := range l {
 		lines = append(lines, display.Fit(line, width)...)
 	}
 	return lines
 }
 
-func (l Lines) markdown() (lines []string) {
+func (l Lines) MarkdownLines() (lines []string) {
 	for i, line := range l {
 		if i > 0 {
 			lines = append(lines, "")
@@ -78,9 +79,9 @@ func (l Lines) markdown() (lines []string) {
 // Notes are lines of text, and a list in Markdown. An indented note belongs to the one before it.
 type Notes []string
 
-func (n Notes) text(width int) []string { return Lines(n).text(width) }
+func (n Notes) TextLines(width int) []string { return Lines(n).TextLines(width) }
 
-func (n Notes) markdown() (lines []string) {
+func (n Notes) MarkdownLines() (lines []string) {
 	for i, note := range n {
 		bullet := "- "
 		if i > 0 && strings.HasPrefix(note, " ") {
@@ -94,10 +95,10 @@ func (n Notes) markdown() (lines []string) {
 // Code is indented lines that keep their layout, such as commands to copy.
 type Code []string
 
-func (c Code) text(int) []string { return c.markdown() }
+func (c Code) TextLines(int) []string { return c.MarkdownLines() }
 
 // Unlike a fence, indentation cannot be ended by the text.
-func (c Code) markdown() (lines []string) {
+func (c Code) MarkdownLines() (lines []string) {
 	for _, line := range c {
 		lines = append(lines, "    "+strings.ReplaceAll(line, "\n", "\n    "))
 	}
@@ -107,5 +108,5 @@ func (c Code) markdown() (lines []string) {
 // Source is Markdown for the manual, which is written as it is.
 type Source string
 
-func (s Source) text(int) []string  { return s.markdown() }
-func (s Source) markdown() []string { return []string{strings.TrimSpace(string(s))} }
+func (s Source) TextLines(int) []string  { return s.MarkdownLines() }
+func (s Source) MarkdownLines() []string { return []string{strings.TrimSpace(string(s))} }

@@ -1,5 +1,5 @@
 // Package render writes the result of a command for a terminal, a pipe, Markdown, CSV or JSON.
-// A command builds a [Document] of plain text, and leaves layout and escaping to [Write].
+// A command builds a [Document] of plain text and of tables of figures, and leaves layout and escaping to [Write].
 package render
 
 import (
@@ -78,8 +78,8 @@ func csvTable(r Result) (rows Table) {
 		return c.Rows
 	}
 	for _, block := range r.Document() {
-		if t, ok := block.(Table); ok {
-			rows = append(rows, t...)
+		if t, ok := block.(Tabular); ok {
+			rows = append(rows, t.Print()...)
 		}
 	}
 	return rows

@@ -18,12 +18,21 @@ type Table [][]string
 // Document implements Result.
 func (t Table) Document() Document { return Document{t} }
 
+// Tabular is a block whose rows are also the CSV form of its document.
+type Tabular interface {
+	Block
+	Print() Table
+}
+
+// Print implements Tabular.
+func (t Table) Print() Table { return t }
+
 const gap = "  "
 
 var oneLine = strings.NewReplacer("\t", " ", "\n", " ")
 
-func (t Table) text(width int) []string { return Styled{Rows: t}.text(width) }
-func (t Table) markdown() []string      { return Styled{Rows: t}.markdown() }
+func (t Table) TextLines(width int) []string { return Styled{Rows: t}.TextLines(width) }
+func (t Table) MarkdownLines() []string      { return Styled{Rows: t}.MarkdownLines() }
 
 // Styled is a Table with a layout of its own.
 type Styled struct {
@@ -44,8 +53,8 @@ func (s Styled) Document() Document { return Document{s} }
 
 func (s Styled) right(column int) bool { return s.First <= column && column < s.End }
 
-// text divides the columns into parts that fit the width. Each part repeats the first column.
-func (s Styled) text(width int) (lines []string) {
+// TextLines divides the columns into parts that fit the width. Each part repeats the first column.
+func (s Styled) TextLines(width int) (lines []string) {
 	t := s.Rows
 	if s.Prose && len(t) > 0 {
 		t = t.wrapped(width)
@@ -123,7 +132,7 @@ func parts(widths []int, limit int) (all [][]int) {
 	return append(all, part)
 }
 
-func (s Styled) markdown() (lines []string) {
+func (s Styled) MarkdownLines() (lines []string) {
 	if len(s.Rows) == 0 {
 		return nil
 	}
@@ -160,5 +169,5 @@ func Panel(title string, t Table) terminal.Panel {
 			short[i] = append(short[i], display.Shorten(text, widestCell))
 		}
 	}
-	return terminal.Panel{Lines: append([]string{title}, short.text(0)...)}
+	return terminal.Panel{Lines: append([]string{title}, short.TextLines(0)...)}
 }

@@ -128,7 +128,8 @@ func CeilingOf[T any](runs []T, step func(T) Step) (c Ceiling) {
 	}
 	for _, s := range searches {
 		if i, by := s.Best(); s[i].valid && s[i].throughput > 0 {
-			if c.add(s[i].throughput, s[i].cold); c.Bound == Exact {
+			c.Add(Sample{Value: s[i].throughput, Cold: s[i].cold, Run: s[i].started})
+			if c.Bound == Exact {
 				c.Bound, c.LimitedBy = AtLeast.If(by != limit.ByProduct), by
 			}
 		}

@@ -35,9 +35,9 @@ type Outage struct {
 
 // Add counts a fault that a run has made.
 func (o *Outage) Add(r *record.Run, f record.Fault) {
-	o.add(f.OutageS, r.Cold() != "")
+	o.Value.Add(SampleOf(r, f.OutageS))
 	if o.Bound = AtLeast.If(o.Bound == AtLeast || f.OutageOpen); f.ElectedS != nil {
-		o.Election.add(*f.ElectedS, false)
+		o.Election.Add(Sample{Value: *f.ElectedS, Run: r.Started})
 	}
 }
 

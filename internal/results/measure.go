@@ -15,38 +15,17 @@ import (
 // bound if a saturated host or a saturated or stalled client may account for a third of it.
 func Latency(rank float64, runs ...*record.Run) Value { return All.Latency(rank, runs...) }
 
-func pooledLatency(runs []*record.Run, floor func(*record.Run) time.Duration, figure func(*record.Run) (record.Percentile, bool)) Value {
-	return Pool(runs, func(r *record.Run) Sample {
-		p, ok := figure(r)
-		if !ok {
-			return Sample{}
-		}
-		return Sample{p.US, float64(floor(r)) / 1e3, p.AtLeast, p.AtMost || rigShows(r, p), r.Cluster.RemoteLeader() != nil, r.Cold() != ""}
-	})
-}
-
-// Sample is a percentile of one run. It is unknown unless US is positive.
-type Sample struct {
-	US, FloorUS                   float64
-	AtLeast, AtMost, Remote, Cold bool
-}
-
-// Pool is Latency for runs in any form.
-func Pool[T any](runs []T, sample func(T) Sample) (v Value) {
-	count := map[Bound]int{}
-	for _, r := range runs {
-		s := sample(r)
-		if known := s.US > 0; !known { // also for NaN
-			return Value{}
-		}
-		count[cmp.Or(AtLeast.If(s.AtLeast), AtMost.If(s.AtMost))]++
-		v.Samples, v.FloorUS = append(v.Samples, s.US), max(v.FloorUS, s.FloorUS)
-		v.Remote, v.Cold = v.Remote || s.Remote, v.Cold || s.Cold
+// latencySample is the only place where a record's percentile becomes a sample. Rows of CSV files are written from it.
+// A sample from too few requests is returned as not known, but has its value.
+func latencySample(r *record.Run, d record.Distribution, rank float64, floor time.Duration) (_ Sample, known bool) {
+	p, enough := percentile(d, rank)
+	if p.US <= 0 {
+		return Sample{}, false
 	}
-	slices.Sort(v.Samples)
-	half := max(1, (len(v.Samples)+1)/2)
-	v.Bound = cmp.Or(AtLeast.If(count[AtLeast] >= half), AtMost.If(count[AtMost] >= half))
-	return v
+	s := SampleOf(r, p.US)
+	s.Bound = cmp.Or(AtLeast.If(p.AtLeast), AtMost.If(p.AtMost || rigShows(r, p)))
+	s.FloorUS, s.Remote = float64(floor)/1e3, r.Cluster.RemoteLeader() != nil
+	return s, enough
 }
 
 // Throughput is that at the runs' load, per second. A saturated client makes it a lower bound.

@@ -52,11 +52,16 @@ func Labeled(row []string, label Requests, reads float64) []string {
 
 // Latency is the function Latency for these requests, with their own floor.
 func (q Requests) Latency(rank float64, runs ...*record.Run) Value {
-	floor := (*record.Run).Floor
+	return Pool(runs, func(r *record.Run) (Sample, bool) { return q.Sample(rank, r) })
+}
+
+// Sample returns a run's percentile in microseconds, and whether it had enough requests for it.
+func (q Requests) Sample(rank float64, r *record.Run) (Sample, bool) {
+	floor := r.Floor
 	if q == Reads {
-		floor = (*record.Run).ReadFloor
+		floor = r.ReadFloor
 	}
-	return pooledLatency(runs, floor, func(r *record.Run) (record.Percentile, bool) { return q.distribution(r).Figure(rank) })
+	return latencySample(r, q.distribution(r), rank, floor())
 }
 
 func (q Requests) distribution(r *record.Run) record.Distribution {
@@ -79,6 +84,17 @@ type Timing struct {
 func (q Requests) Timing(runs ...*record.Run) Timing {
 	p50, p99 := q.Latency(50, runs...), q.Latency(99, runs...)
 	return Timing{p50.Median(), p99.Median(), p50.Bound, p99.Bound, p50.FloorUS}
+}
+
+// Latencies returns p50 and p99 as values with one sample each.
+func (t Timing) Latencies() (p50, p99 Value) {
+	value := func(us float64, bound Bound) Value {
+		if us == 0 {
+			return Value{}
+		}
+		return Value{Samples: []float64{us}, Bound: bound, FloorUS: t.FloorUS}
+	}
+	return value(t.P50US, t.P50Bound), value(t.P99US, t.P99Bound)
 }
 
 // Multiple formats p50 as a multiple of the floor, to follow the latency. It is empty unless both are known.

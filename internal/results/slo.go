@@ -32,27 +32,44 @@ func (s SLOPercentile) String() string {
 
 // Latency is [Latency] for this percentile.
 func (s SLOPercentile) Latency(runs ...*record.Run) Value {
-	return pooledLatency(runs, (*record.Run).Floor, s.Figure)
+	return Pool(runs, s.Sample)
+}
+
+// Sample is [Requests.Sample] for this percentile.
+func (s SLOPercentile) Sample(r *record.Run) (Sample, bool) {
+	return latencySample(r, s.distribution(r), s.Rank, r.Floor())
 }
 
 // Figure is record.Distribution.Figure for this percentile, whose rank the record need not list.
 func (s SLOPercentile) Figure(r *record.Run) (record.Percentile, bool) {
-	p, ok := s.at(r)
-	if !ok {
-		return p, false
-	}
-	d := r.KindOf(record.Bound{Of: s.Of}).Latency
-	d.Percentiles = []record.Percentile{p}
-	return d.Figure(s.Rank)
+	return percentile(s.distribution(r), s.Rank)
 }
 
 // at is Figure for any number of requests.
 func (s SLOPercentile) at(r *record.Run) (record.Percentile, bool) {
-	d := r.KindOf(record.Bound{Of: s.Of}).Latency
-	if p, listed := d.At(s.Rank); listed {
+	return atRank(s.distribution(r), s.Rank)
+}
+
+func (s SLOPercentile) distribution(r *record.Run) record.Distribution {
+	return r.KindOf(record.Bound{Of: s.Of}).Latency
+}
+
+// percentile is record.Distribution.Figure for any rank, whether the record lists it or not.
+func percentile(d record.Distribution, rank float64) (record.Percentile, bool) {
+	p, ok := atRank(d, rank)
+	if !ok {
+		return p, false
+	}
+	d.Percentiles = []record.Percentile{p}
+	return d.Figure(rank)
+}
+
+// atRank is percentile for any number of requests.
+func atRank(d record.Distribution, rank float64) (record.Percentile, bool) {
+	if p, listed := d.At(rank); listed {
 		return p, true
 	}
-	return fromHistogram(d, s.Rank)
+	return fromHistogram(d, rank)
 }
 
 // fromHistogram computes a percentile as record.NewDistribution does. The histogram does not show

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"raftrig/record"
 )
@@ -48,21 +49,19 @@ type Value struct {
 	Remote  bool
 	// Cold is set if a run was measured before its JIT compilers had settled.
 	Cold bool
+	// Runs has the time at which the run behind each sample started, where that is known. That time names a run
+	// in its record and in its CSV row alike. The order is not that of Samples.
+	Runs []time.Time
 }
 
 // Of has a sample for each run whose figure is positive.
 func Of(runs []*record.Run, figure func(*record.Run) float64) (v Value) {
 	for _, r := range runs {
 		if x := figure(r); x > 0 {
-			v.add(x, r.Cold() != "")
+			v.Add(SampleOf(r, x))
 		}
 	}
 	return v
-}
-
-func (v *Value) add(sample float64, cold bool) {
-	i, _ := slices.BinarySearch(v.Samples, sample)
-	v.Samples, v.Cold = slices.Insert(v.Samples, i, sample), v.Cold || cold
 }
 
 // Known reports whether there are samples. Low and High, which give their range, require that.

@@ -96,10 +96,15 @@ func FromRun(run *record.Run) Row {
 		}
 		return math.NaN()
 	}
+	latency := func(rank float64) float64 {
+		if s, known := results.All.Sample(rank, run); known {
+			return s.Value
+		}
+		return percentile(run.Latency, rank) // NaN, or a latency of 0, which Row.check refuses
+	}
 	row := Row{
 		Product: run.Product, Mode: k.Mode, Achieved: run.Throughput(), Dropped: m.Dropped(), MeasureS: run.MeasuredS,
-		P50US: percentile(run.Latency, 50), P99US: percentile(run.Latency, 99),
-		P999US: percentile(run.Latency, 99.9), MaxUS: percentile(run.Latency, 100),
+		P50US: latency(50), P99US: latency(99), P999US: latency(99.9), MaxUS: percentile(run.Latency, 100),
 		LagP50US: percentile(run.Lag, 50), LagP99US: percentile(run.Lag, 99),
 		ReadsP50US: percentile(run.Kinds["reads"].Latency, 50), ReadsP99US: percentile(run.Kinds["reads"].Latency, 99),
 		WritesP50US: percentile(run.Kinds["writes"].Latency, 50), WritesP99US: percentile(run.Kinds["writes"].Latency, 99),
@@ -130,7 +135,7 @@ func FromRun(run *record.Run) Row {
 	if o := run.Objective(); o != nil {
 		row.SLO, row.sloCells = o.Word(), sloCellsOf(run)
 	}
-	for _, rank := range []float64{50, 99, 99.9} {
+	for _, rank := range latencyRanks {
 		if v := results.Latency(rank, run); v.Bound != results.Exact {
 			row.Bounds = strings.TrimPrefix(row.Bounds+"; "+v.Label(rank), "; ")
 		}
@@ -139,7 +144,7 @@ func FromRun(run *record.Run) Row {
 		row.JIT = cold
 	}
 	if !run.Started.IsZero() {
-		row.Started = run.Started.UTC().Format("2006-01-02T15:04:05.000Z")
+		row.Started = run.Started.UTC().Format(startedLayout)
 	}
 	if k.Mode == "closed" {
 		row.Threads = k.Threads

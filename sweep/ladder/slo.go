@@ -42,16 +42,14 @@ func (r Row) SLOPercentiles() []string {
 	return splitCell(r.sloCells.percentiles)
 }
 
-// SLOSample returns the measured value of one of them, which is 0 if it is unknown.
-func (r Row) SLOSample(name string) (s results.Sample) {
+// SLOSample is LatencySample for one of them.
+func (r Row) SLOSample(name string) (results.Sample, bool) {
 	i := slices.Index(r.SLOPercentiles(), name)
 	if i < 0 || i >= len(splitCell(r.sloCells.us)) {
-		return s
+		return results.Sample{}, false
 	}
-	s.US, _ = strconv.ParseFloat(splitCell(r.sloCells.us)[i], 64) // a withheld value is empty
-	has := func(b results.Bound) bool { return slices.Contains(splitCell(r.sloCells.bounds), name+" "+string(b)) }
-	s.AtLeast, s.AtMost, s.Cold = has(results.AtLeast), has(results.AtMost), r.Cold()
-	return s
+	us, _ := strconv.ParseFloat(splitCell(r.sloCells.us)[i], 64) // a withheld value is empty
+	return r.sample(us, boundIn(r.sloCells.bounds, name))
 }
 
 // Confounder is that of the run's [record.Objective].

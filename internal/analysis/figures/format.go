@@ -1,6 +1,6 @@
 package figures
 
-import "strconv"
+import "raftrig/internal/results/table"
 
 // The loads at which latencies are compared, in requests per second.
 const (
@@ -11,23 +11,10 @@ const (
 )
 
 // Digits formats three significant digits, or a dash for 0.
-func Digits(v float64) string {
-	switch {
-	case v == 0:
-		return "-"
-	case v >= 100:
-		return strconv.FormatFloat(v, 'f', 0, 64)
-	}
-	return strconv.FormatFloat(v, 'g', 3, 64)
-}
+func Digits(v float64) string { return table.Format{Notation: table.ThreeDigits}.Number(v) }
 
 // Milliseconds formats a latency as the tables do, without its unit.
-func Milliseconds(us float64) string { return Digits(us / 1e3) }
+func Milliseconds(us float64) string { return table.Milliseconds.Number(us) }
 
 // Rate formats a throughput as the tables do, without its unit.
-func Rate(perS float64) string {
-	if perS >= 1000 {
-		return Digits(perS/1e3) + "k"
-	}
-	return strconv.FormatFloat(perS, 'f', 0, 64)
-}
+func Rate(perS float64) string { return table.Format{Notation: table.Rate}.Number(perS) }

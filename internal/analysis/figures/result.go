@@ -5,11 +5,10 @@ package figures
 
 import (
 	"fmt"
-	"math"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
-	"raftrig/sweep/ladder"
+	"raftrig/internal/results/table"
 )
 
 // The parts that choose measures. Each succeeds or fails, and is kept, on its own.
@@ -129,10 +128,4 @@ func (r CrashResult) Failover() string {
 }
 
 // ShortRate formats a rate with two significant digits.
-func ShortRate(rate float64) string { return RoundedRate(rate, 2) }
-
-// RoundedRate formats a rate with that many significant digits.
-func RoundedRate(rate, digits float64) string {
-	unit := math.Pow(10, max(0, math.Floor(math.Log10(rate))+1-digits))
-	return ladder.FormatRate(int64(math.Round(rate/unit) * unit))
-}
+func ShortRate(rate float64) string { return table.Format{Notation: table.ShortRate}.Number(rate) }

@@ -37,15 +37,24 @@ type Run struct {
 // Metric is a quantity by which runs are compared.
 type Metric struct {
 	Name string
-	Of   func(ladder.Row) float64
+	// Of is NaN for a run that lacks it.
+	Of func(ladder.Row) float64
+	// Rank is that of a latency percentile, and 0 for any other metric.
+	Rank float64
 }
 
 // Metrics lists throughput and the latency percentiles.
-var Metrics = []Metric{
-	{"achieved /s", func(r ladder.Row) float64 { return r.Achieved }},
-	{"p50 us", func(r ladder.Row) float64 { return r.P50US }},
-	{"p99 us", func(r ladder.Row) float64 { return r.P99US }},
-	{"p99.9 us", func(r ladder.Row) float64 { return r.P999US }},
+var Metrics = []Metric{{Name: "achieved /s", Of: func(r ladder.Row) float64 { return r.Achieved }}, latency(50), latency(99), latency(99.9)}
+
+// latency takes a percentile as it was measured, even if it is only a bound. Leaving out the runs
+// with the worst latencies would favor the side that has them.
+func latency(rank float64) Metric {
+	return Metric{Name: fmt.Sprintf("p%g us", rank), Rank: rank, Of: func(r ladder.Row) float64 {
+		if s, known := r.LatencySample(rank); known {
+			return s.Value
+		}
+		return math.NaN()
+	}}
 }
 
 // tested is the number of Metrics that Compare tests. Each further one would cost power.

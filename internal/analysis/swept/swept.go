@@ -3,6 +3,7 @@ package swept
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"raftrig/internal/results"
@@ -12,13 +13,11 @@ import (
 
 // Latency is results.Latency for the ranks that rows have: 50, 99 and 99.9.
 func Latency(rank float64, all ...ladder.Row) results.Value {
-	least, most := results.AtLeast.Label(rank), results.AtMost.Label(rank)
-	return results.Pool(all, func(r ladder.Row) results.Sample {
-		s := results.Sample{US: map[float64]float64{50: r.P50US, 99: r.P99US, 99.9: r.P999US}[rank], Cold: r.Cold()}
-		s.AtLeast, s.AtMost = strings.Contains(r.Bounds, least), strings.Contains(r.Bounds, most)
-		return s
-	})
+	return results.Pool(all, func(r ladder.Row) (results.Sample, bool) { return r.LatencySample(rank) })
 }
+
+// Ranks are those that Latency takes.
+var Ranks = []float64{50, 99, 99.9}
 
 // Percentiles names p50, p99, and then the others that the rows' SLO bounds.
 func Percentiles(all ...ladder.Row) []string {
@@ -37,7 +36,7 @@ func Named(name string, all ...ladder.Row) results.Value {
 	case "p99":
 		return Latency(99, all...)
 	}
-	return results.Pool(all, func(r ladder.Row) results.Sample { return r.SLOSample(name) })
+	return results.Pool(all, func(r ladder.Row) (results.Sample, bool) { return r.SLOSample(name) })
 }
 
 // Text formats a percentile with its bound and its unit, as in ">=11.5 s". An unknown one is a dash.
@@ -51,10 +50,15 @@ func Format(v results.Value) string {
 	return v.Relation() + display.Latency(v.Median())
 }
 
+// HasBound reports whether a percentile of the rows is only such a bound.
+func HasBound(b results.Bound, all ...ladder.Row) bool {
+	return slices.ContainsFunc(Ranks, func(rank float64) bool { return Latency(rank, all...).Bound == b })
+}
+
 // Bounds lists the percentiles that are only bounds, as in "p50 at most 500 us".
 func Bounds(all ...ladder.Row) string {
 	var texts []string
-	for _, rank := range []float64{50, 99, 99.9} {
+	for _, rank := range Ranks {
 		if v := Latency(rank, all...); v.Bound != results.Exact {
 			texts = append(texts, fmt.Sprintf("%s %s us", v.Label(rank), ladder.FormatUS(v.Median())))
 		}

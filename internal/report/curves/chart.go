@@ -173,7 +173,7 @@ func (s Set) caption() []string {
 
 func (s Set) hasUpperBound() bool {
 	return slices.ContainsFunc(s.Sweeps, func(w Sweep) bool {
-		return slices.ContainsFunc(w.Points, func(p zone.Point) bool { return strings.Contains(p.Bounds, string(results.AtMost)) })
+		return slices.ContainsFunc(w.Points, func(p zone.Point) bool { return swept.HasBound(results.AtMost, p.Rows...) })
 	})
 }
 

@@ -12,7 +12,6 @@ import (
 	"raftrig/internal/results"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/typed"
-	"raftrig/sweep/ladder"
 )
 
 // threshold is the slowdown that ab tolerates, in percent: a fall of throughput, or a rise of latency.
@@ -109,9 +108,8 @@ func (r *thresholdResult) advise(differences []stats.Difference, runs []stats.Ru
 
 // understated reports whether B's true latency may be any higher than a run has measured.
 func understated(m stats.Metric, runs []stats.Run) bool {
-	rank := m.Of(ladder.Row{P50US: 50, P99US: 99}) // 0 for the throughput
-	return rank > 0 && slices.ContainsFunc(runs, func(r stats.Run) bool {
-		bound := swept.Latency(rank, r.Row).Bound
+	return m.Rank > 0 && slices.ContainsFunc(runs, func(r stats.Run) bool {
+		bound := swept.Latency(m.Rank, r.Row).Bound
 		return r.B && bound != results.Exact && bound != results.AtMost
 	})
 }

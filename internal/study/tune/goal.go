@@ -116,8 +116,8 @@ func (g goal) figure(run *record.Run) float64 {
 	case g.isFailover():
 		return 1e3 * results.Failover(run).Median()
 	}
-	p, _ := g.percentile.Figure(run) // a few requests less than planned do not matter
-	return p.US / 1e3
+	s, _ := g.percentile.Sample(run) // a few requests less than planned do not matter
+	return s.Value / 1e3
 }
 
 // serves reports whether a run served its load. It also counts the requests itself, because the

@@ -1,0 +1,86 @@
+package table
+
+import (
+	"math"
+
+	"raftrig/internal/results"
+	"raftrig/record"
+)
+
+// Unit is that of a figure's samples. Its [Format] may print them in another.
+type Unit string
+
+// The units.
+const (
+	Microseconds   Unit = "us"
+	Seconds        Unit = "s"
+	PerSecond      Unit = "1/s"
+	Bytes          Unit = "B"
+	Megabytes      Unit = "MB"
+	BytesPerSecond Unit = "B/s"
+	Cores          Unit = "cores"
+	Count          Unit = "count"
+	Ratio          Unit = "ratio"
+	Percent        Unit = "%"
+)
+
+// Direction says which values of a figure are better. It is empty if neither are.
+type Direction string
+
+// The directions.
+const (
+	Lower  Direction = "lower"
+	Higher Direction = "higher"
+)
+
+// Figure declares a quantity that runs measure. The tags are those of a saved result.
+type Figure struct {
+	// Key names it in JSON, and ends with its unit, as p99_us does.
+	Key string `json:"key"`
+	// Heading is that of its column.
+	Heading string    `json:"-"`
+	Unit    Unit      `json:"unit,omitempty"`
+	Format  Format    `json:"format"`
+	Better  Direction `json:"better,omitempty"`
+	// Of measures runs with equal settings. It is nil for a figure that an analysis computes, such as an estimate.
+	Of func(runs ...*record.Run) results.Value `json:"-"`
+}
+
+// PerRun makes a Figure.Of from the sample of one run. Several are combined by [results.Pool].
+func PerRun(sampleOf func(*record.Run) (results.Sample, bool)) func(...*record.Run) results.Value {
+	return func(runs ...*record.Run) results.Value { return results.Pool(runs, sampleOf) }
+}
+
+// Named returns the figure under another heading.
+func (f Figure) Named(heading string) Figure {
+	f.Heading = heading
+	return f
+}
+
+// In returns the figure in another format.
+func (f Figure) In(format Format) Figure {
+	f.Format = format
+	return f
+}
+
+// Measure returns the figure's value in runs with equal settings.
+func (f Figure) Measure(runs ...*record.Run) Value { return f.With(f.Of(runs...)) }
+
+// With returns the figure with samples that were taken elsewhere, such as from CSV rows.
+func (f Figure) With(v results.Value) Value { return Value{Figure: f, Value: v} }
+
+// Number returns the figure with one exact sample. It is unknown for NaN.
+func (f Figure) Number(x float64) Value {
+	if math.IsNaN(x) {
+		return Value{Figure: f}
+	}
+	return f.With(results.Value{Samples: []float64{x}})
+}
+
+// Positive is Number for the figures that are 0 if they are unknown.
+func (f Figure) Positive(x float64) Value {
+	if x > 0 {
+		return f.Number(x)
+	}
+	return Value{Figure: f}
+}
