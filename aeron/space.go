@@ -1,9 +1,5 @@
 package aeron
 
-import "raftrig/loadgen"
-
-var _ loadgen.LogGrower = (*system)(nil)
-
 // LogBytes is the size of a request in the archive, where frames are aligned to 32 bytes.
 func (*system) LogBytes(size int) int { return (frameHeaderLen + messageHeaderLen + size + 31) &^ 31 }
 
@@ -11,5 +7,5 @@ func (*system) LogBytes(size int) int { return (frameHeaderLen + messageHeaderLe
 // the log and of a session.
 const primingBytes = 65 << 20
 
-// PrimingRequests implements optional.Primer.
+// PrimingRequests implements loadgen.Capabilities.PrimingRequests.
 func (s *system) PrimingRequests(size int) int64 { return primingBytes / int64(s.LogBytes(size)) }

@@ -76,7 +76,11 @@ func Product() loadgen.Product {
 		},
 		Check: func(c loadgen.Config) error { return set.fits(c.Size) },
 		Open: func(ctx context.Context, hosts []string) (loadgen.System, error) {
-			return set.open(ctx, hosts)
+			s, err := set.open(ctx, hosts)
+			if err != nil {
+				return nil, err
+			}
+			return s.declare(), nil
 		},
 	}
 }
@@ -137,8 +141,15 @@ func (s *system) fits(payload int) error {
 	return nil
 }
 
-// AnyThread implements optional.ThreadAgnostic.
-func (*system) AnyThread() bool { return true }
+// declare returns the system with its capabilities.
+func (s *system) declare() loadgen.System {
+	return loadgen.Declare(s, loadgen.Capabilities{
+		AnyThread:       true,
+		PrimingRequests: s.PrimingRequests,
+		Safety:          loadgen.Safety{Inspector: s},
+		Storage:         loadgen.Storage{LogGrower: s},
+	})
+}
 
 // Dial implements loadgen.System. Each client has its own connection to the
 // media driver, which has to run by now. Dial waits for the first session, for
@@ -180,7 +191,7 @@ func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 		}
 	}
 	c.w.Fail = w.Fail
-	return c, nil
+	return loadgen.DeclareClient(c, loadgen.ClientCapabilities{}), nil
 }
 
 // termOf the logs of each of n sessions: -term-length is what all have together,

@@ -29,7 +29,7 @@ func TestOpen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := sys.(*system)
+	s := loadgen.Underlying(sys).(*system)
 	if got := strings.Join(s.ingress, " "); got != "127.0.0.21:7002 127.0.0.22:7102" {
 		t.Errorf("ingress %s", got)
 	}
@@ -46,7 +46,7 @@ func TestOpen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := sys.(*system).egress.String(); got != "127.0.0.9" {
+	if got := loadgen.Underlying(sys).(*system).egress.String(); got != "127.0.0.9" {
 		t.Errorf("-client-addr: replies to %s", got)
 	}
 }

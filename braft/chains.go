@@ -42,18 +42,21 @@ type chained struct {
 	group *system
 }
 
-// AnyThread implements optional.ThreadAgnostic.
-func (chained) AnyThread() bool { return true }
+// declare returns the system with its capabilities.
+func (c chained) declare() loadgen.System {
+	return loadgen.Declare(c, loadgen.Capabilities{
+		AnyThread:   true,
+		IgnoresKeys: true,
+		Membership:  loadgen.Membership{Reconfigurer: c.group},
+	})
+}
 
 // Dial implements loadgen.System.
 func (c chained) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	p := newProtocol(w, c.group.addrs, c.group.group)
 	p.chains = make([]chain, w.Slots)
-	return follow.New(w, c.group.addrs, p, options)
+	return follow.Dial(w, c.group.addrs, p, options)
 }
-
-// IgnoresKeys implements optional.KeyIgnorer.
-func (chained) IgnoresKeys() {}
 
 // chain is the sequence of compare-exchange requests of one slot, on a counter of its
 // own. Each expects the value that the previous one returned and sets its own number.

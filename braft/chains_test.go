@@ -48,7 +48,7 @@ func TestChainsDetectLostWrite(t *testing.T) {
 	s := &system{addrs: g.addrs(), group: defaultGroup}
 	r := clienttest.NewRig(t, loadgen.Wiring{Slots: 4}, func(w loadgen.Wiring) (*follow.Client, error) {
 		c, err := chained{s, s}.Dial(w)
-		return c.(*follow.Client), err
+		return loadgen.Underlying(c).(*follow.Client), err
 	})
 	r.Ready()
 	for range 3 {

@@ -46,8 +46,3 @@ func (s *system) ChangeMembers(ctx context.Context, change loadgen.Change, node 
 	}
 	return nil
 }
-
-// ChangeMembers implements loadgen.Reconfigurer.
-func (c chained) ChangeMembers(ctx context.Context, change loadgen.Change, node int) error {
-	return c.group.ChangeMembers(ctx, change, node)
-}

@@ -15,7 +15,7 @@ func change(c *clustertest.Cluster, step loadgen.Change, node int) {
 	c.Until(fmt.Sprintf("change %d of node %d", step, node), func() string {
 		ctx, cancel := context.WithTimeout(c.TB.Context(), clustertest.Patience)
 		defer cancel()
-		if err := c.Sys.(loadgen.Reconfigurer).ChangeMembers(ctx, step, node); err != nil {
+		if err := loadgen.CapabilitiesOf(c.Sys).Membership.Reconfigurer.ChangeMembers(ctx, step, node); err != nil {
 			return err.Error()
 		}
 		return ""

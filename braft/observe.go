@@ -13,7 +13,7 @@ import (
 	"raftrig/loadgen/nodehttp"
 )
 
-// Observe implements signals.Source.
+// Observe implements loadgen.Observation.Observe.
 func (s *system) Observe(ctx context.Context) ([]signals.Sample, []string) {
 	byNode := make([][]signals.Sample, len(s.addrs))
 	var wg sync.WaitGroup

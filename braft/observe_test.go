@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftrig/internal/results/signals"
+	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 )
 
@@ -21,7 +22,7 @@ func TestObserve(t *testing.T) {
 func TestRealObserve(t *testing.T) {
 	c := clustertest.Start(t, realGroup(realServer(t, "")))
 	c.Until("an index from each node, and the leader's queue", func() string {
-		samples, _ := c.Sys.(signals.Source).Observe(t.Context())
+		samples, _ := loadgen.CapabilitiesOf(c.Sys).Observation.Observe(t.Context())
 		count := map[string]int{}
 		for _, s := range samples {
 			if s.Value > 0 || s.Name == signals.Pending {

@@ -53,10 +53,13 @@ func Product() loadgen.Product {
 		Check: load.check,
 		Open: func(ctx context.Context, hosts []string) (loadgen.System, error) {
 			s, err := open(ctx, hosts, port, group)
-			if err == nil && load == compareExchange {
-				return chained{s, s}, nil
+			if err != nil {
+				return nil, err
 			}
-			return s, err
+			if load == compareExchange {
+				return chained{s, s}.declare(), nil
+			}
+			return s.declare(), nil
 		},
 	}
 }
@@ -86,12 +89,20 @@ func open(ctx context.Context, hosts []string, port int, group string) (*system,
 	return &system{addrs: addrs, group: group}, nil
 }
 
-// AnyThread implements optional.ThreadAgnostic.
-func (*system) AnyThread() bool { return true }
+// declare returns the system with its capabilities.
+func (s *system) declare() loadgen.System {
+	return loadgen.Declare(s, loadgen.Capabilities{
+		AnyThread:   true,
+		Safety:      loadgen.Safety{Inspector: s},
+		Observation: loadgen.Observation{Observe: s.Observe},
+		Membership:  loadgen.Membership{Reconfigurer: s},
+		Leadership:  loadgen.Leadership{Campaign: s.Campaign, RequestTransfer: s.RequestTransfer},
+	})
+}
 
 // Dial implements loadgen.System.
 func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
-	return follow.New(w, s.addrs, newProtocol(w, s.addrs, s.group), options)
+	return follow.Dial(w, s.addrs, newProtocol(w, s.addrs, s.group), options)
 }
 
 // Close implements loadgen.System.
@@ -154,7 +165,7 @@ func (s *system) TransferLeader(ctx context.Context, node int) error {
 	return s.RequestTransfer(ctx, leader, node)
 }
 
-// RequestTransfer implements optional.Transferrer.
+// RequestTransfer implements loadgen.Leadership.RequestTransfer.
 func (s *system) RequestTransfer(ctx context.Context, leader, node int) error {
 	request := map[string]string{"group_id": s.group, "leader_id": peerID(s.addrs[leader-1]), "peer_id": peerID(s.addrs[node-1])}
 	err := nodehttp.Post(ctx, s.addrs[leader-1], transferPath, request, nil)
@@ -167,7 +178,7 @@ func (s *system) RequestTransfer(ctx context.Context, leader, node int) error {
 // initialTerm is that of a node that has seen no election.
 const initialTerm = 1
 
-// Campaign implements optional.Campaigner, by the request with which a leader hands over. braft
+// Campaign implements loadgen.Leadership.Campaign, by the request with which a leader hands over. braft
 // refuses it in any other term.
 func (s *system) Campaign(ctx context.Context, node int) error {
 	self := peerID(s.addrs[node-1])

@@ -166,7 +166,7 @@ func TestProductDefaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer sys.Close()
-	if s := sys.(*system); s.group != "G" || s.addrs[1].String() != "127.0.0.2:81" {
+	if s := loadgen.Underlying(sys).(*system); s.group != "G" || s.addrs[1].String() != "127.0.0.2:81" {
 		t.Errorf("%+v", s)
 	}
 	if p.Name != "braft" || p.Size != 8 {

@@ -27,7 +27,7 @@ type archive struct {
 	upTo map[uint64]*applied // by the revision of a compaction
 }
 
-// ArchiveWrites implements optional.Archiver.
+// ArchiveWrites implements loadgen.Safety.ArchiveWrites.
 func (s *system) ArchiveWrites(first uint64) {
 	s.archive.first, s.archive.upTo = first, map[uint64]*applied{}
 }

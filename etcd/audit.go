@@ -15,7 +15,7 @@ import (
 
 	"raftrig/etcd/internal/apiprobe"
 	"raftrig/etcd/internal/guarantees"
-	"raftrig/internal/cluster/optional"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/workload"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -41,11 +41,11 @@ type audit struct {
 	stop            chan struct{}
 	draining        sync.WaitGroup
 	finished        sync.Once
-	watches, leases optional.Audited
+	watches, leases proof.Audited
 }
 
-// Audit implements optional.Auditor.
-func (s *system) Audit(c loadgen.Config, probe bool) (optional.Audit, error) {
+// Audit implements loadgen.Safety.Audit.
+func (s *system) Audit(c loadgen.Config, probe bool) (proof.Audit, error) {
 	if c.Workload != workload.Kubernetes {
 		return nil, nil
 	}
@@ -69,7 +69,7 @@ func (s *system) Audit(c loadgen.Config, probe bool) (optional.Audit, error) {
 	return a, nil
 }
 
-// Start implements optional.Audit.
+// Start implements proof.Audit.
 func (a *audit) Start(origin time.Time) {
 	a.origin = origin
 	if a.conns != nil {
@@ -100,8 +100,8 @@ func (a *audit) running() *apiprobe.Probe {
 	return a.probe.Load()
 }
 
-// Finish implements optional.Audit.
-func (a *audit) Finish() (watches, leases optional.Audited) {
+// Finish implements proof.Audit.
+func (a *audit) Finish() (watches, leases proof.Audited) {
 	a.finished.Do(func() {
 		if p := a.running(); p != nil {
 			p.Stop()
@@ -128,7 +128,7 @@ func (a *audit) conclude() {
 		if v.Guarantee == guarantees.LeaseTTL {
 			of = &a.leases
 		}
-		of.Violations = append(of.Violations, optional.Violation{At: v.At, Text: fmt.Sprintf("guarantee %q: %s", v.Guarantee, v.Text), Evidence: v.Evidence, Guarantee: string(v.Guarantee)})
+		of.Violations = append(of.Violations, proof.Violation{At: v.At, Text: fmt.Sprintf("guarantee %q: %s", v.Guarantee, v.Text), Evidence: v.Evidence, Guarantee: string(v.Guarantee)})
 	}
 	a.watches.Property = record.Property{Result: record.Passed,
 		Text: fmt.Sprintf("%d events and %d progress notifications agree with %d acknowledged writes (watches: %d)", n.Events, n.Notifications, n.Writes, n.Watches)}

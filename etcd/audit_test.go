@@ -21,6 +21,7 @@ import (
 	"raftrig/etcd/internal/apiprobe"
 	"raftrig/etcd/internal/guarantees"
 	"raftrig/internal/run/safety"
+	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 )
 
@@ -84,7 +85,7 @@ func TestProbeFindsPlantedFaults(t *testing.T) {
 	p := product(t)
 	t.Parallel()
 	c := clustertest.Start(t, p, slices.Concat(p.QuickElections, []string{"--initial-cluster-token", "theirs"})...)
-	m := c.Sys.(interface {
+	m := loadgen.Underlying(c.Sys).(interface {
 		Compact(context.Context) error
 		Defragment(context.Context, int) error
 	})

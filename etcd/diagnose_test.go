@@ -18,6 +18,7 @@ import (
 	"raftrig/internal/run/observe"
 	"raftrig/internal/testkit/noise"
 	"raftrig/internal/testkit/short"
+	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 	"raftrig/record"
 )
@@ -86,7 +87,7 @@ func TestDiagnose(t *testing.T) {
 	}
 
 	// Node 1's counters start again.
-	source, readings := c.Sys.(signals.Source), make(chan struct{}, 1)
+	source, readings := loadgen.Underlying(c.Sys).(signals.Source), make(chan struct{}, 1)
 	watch := observe.Start(t.Context(), notifying{source, readings})
 	defer watch.Stop()
 	<-readings

@@ -173,7 +173,7 @@ func TestDiscoversLearner(t *testing.T) {
 		t.Errorf("%+v %+v", run.Cluster, run.Measured)
 	}
 	client(c, "2", "add a voting member", "status", "-endpoints", host)
-	if err := c.Sys.(loadgen.Reconfigurer).ChangeMembers(t.Context(), loadgen.Remove, 3); !errors.Is(err, errors.ErrUnsupported) {
+	if err := loadgen.CapabilitiesOf(c.Sys).Membership.Reconfigurer.ChangeMembers(t.Context(), loadgen.Remove, 3); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("removing a member of an existing cluster: %v", err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // EnableLogin has a cluster want a login, which is that of a user who may do all.
 func EnableLogin(ctx context.Context, sys loadgen.System, user, password string) error {
-	s := sys.(*system)
+	s := loadgen.Underlying(sys).(*system)
 	leader := loadgen.Leading(s.Status(ctx)).Node
 	for _, call := range []struct {
 		method string
@@ -35,13 +35,13 @@ func EnableLogin(ctx context.Context, sys loadgen.System, user, password string)
 func Compact(ctx context.Context, sys loadgen.System, revision uint64) error {
 	const physical = 2 << 3
 	request := append(protowire.AppendVarint([]byte{1 << 3}, revision), physical, 1)
-	_, err := sys.(*system).ask(ctx, 1, "/etcdserverpb.KV/Compact", request)
+	_, err := loadgen.Underlying(sys).(*system).ask(ctx, 1, "/etcdserverpb.KV/Compact", request)
 	return err
 }
 
 // Ask makes one call of etcd's API at a node, such as "KV/Put".
 func Ask(ctx context.Context, sys loadgen.System, node int, method string, request []byte) ([]byte, error) {
-	return sys.(*system).ask(ctx, node, "/etcdserverpb."+method, request)
+	return loadgen.Underlying(sys).(*system).ask(ctx, node, "/etcdserverpb."+method, request)
 }
 
 // Field encodes a short string field of a request.
@@ -49,26 +49,28 @@ func Field(number byte, text string) []byte { return appendBytes(nil, number, te
 
 // Size returns the size of a node's database, and whether it reports NOSPACE.
 func Size(ctx context.Context, sys loadgen.System, node int) (uint64, bool, error) {
-	m, err := sys.(*system).member(ctx, node)
+	m, err := loadgen.Underlying(sys).(*system).member(ctx, node)
 	return m.size, m.full, err
 }
 
 // QuotaMetric is the quota as it is read from etcd 3.5.
 func QuotaMetric(ctx context.Context, sys loadgen.System) float64 {
-	return sys.(*system).quotaMetric(ctx, 1)
+	return loadgen.Underlying(sys).(*system).quotaMetric(ctx, 1)
 }
 
 // UseLogin has sys log in from now on.
 func UseLogin(sys loadgen.System, user, password string) {
-	sys.(*system).user, sys.(*system).password = user, password
+	loadgen.Underlying(sys).(*system).user, loadgen.Underlying(sys).(*system).password = user, password
 }
 
 // CompactEvery sets the interval of the Kubernetes workload's compactions.
-func CompactEvery(sys loadgen.System, d time.Duration) { sys.(*system).kube.compactEvery = d }
+func CompactEvery(sys loadgen.System, d time.Duration) {
+	loadgen.Underlying(sys).(*system).kube.compactEvery = d
+}
 
 // Library returns etcd's own client for a node.
 func Library(ctx context.Context, sys loadgen.System, node int) (*clientv3.Client, error) {
-	return sys.(*system).library(ctx, node)
+	return loadgen.Underlying(sys).(*system).library(ctx, node)
 }
 
 // NewLeaseID returns an ID like those of raftrig's leases.

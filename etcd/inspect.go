@@ -38,7 +38,7 @@ type content struct {
 // podBit distinguishes a pod from the plain key with the same number, which another run may have left.
 const podBit = 1 << 63
 
-// InspectWorkload implements optional.WorkloadInspector.
+// InspectWorkload implements loadgen.Safety.InspectWorkload.
 func (s *system) InspectWorkload(name string, keys int64) {
 	if s.inspectedPods = 0; name == workload.Kubernetes {
 		s.inspectedPods = uint64(keys)

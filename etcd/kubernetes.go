@@ -12,6 +12,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"raftrig/loadgen"
+	"raftrig/loadgen/follow"
 )
 
 // compactInterval is that of Kubernetes's API server.
@@ -69,12 +70,12 @@ func (s *system) dialKubernetes(p *protocol) (loadgen.Client, error) {
 		return nil, err
 	}
 	if w.Lane > 0 || w.Foreign {
-		return a, nil
+		return follow.Declare(a), nil
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	c := &compacting{apiServer: a, stop: stop}
 	c.done.Go(func() { s.keepCompacting(ctx, revision) })
-	return c, nil
+	return follow.Declare(c), nil
 }
 
 // listRevisions fills in the pods, and returns the revision of its first page.

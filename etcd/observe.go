@@ -36,10 +36,7 @@ type observation struct {
 	err            error // its first failure, so that one problem gives one line
 }
 
-// ObservesStatus tells package observe that it need not poll the status too.
-func (s *system) ObservesStatus() {}
-
-// Observe implements signals.Source.
+// Observe implements loadgen.Observation.Observe.
 func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing []string) {
 	members := make([]member, len(s.addrs))
 	nodes := s.askNodes(func(node int) (n loadgen.NodeStatus, err error) {

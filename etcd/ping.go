@@ -20,7 +20,7 @@ type pings struct {
 	conns map[int]*grpc.ClientConn // by node
 }
 
-// Ping implements optional.Pinger.
+// Ping implements loadgen.Observation.Ping.
 func (s *system) Ping(ctx context.Context, node int) time.Duration {
 	conn, err := s.pings.to(&s.access, node)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"raftrig/etcd"
 	"raftrig/internal/results/signals"
+	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 )
 
@@ -14,7 +15,7 @@ import (
 func TestDiagnoseSignals(t *testing.T) {
 	c := clustertest.Start(t, anyRelease(t, "--metrics", "extensive"))
 	observe := func() []signals.Sample {
-		samples, _ := c.Sys.(signals.Source).Observe(signals.Closing(t.Context()))
+		samples, _ := loadgen.CapabilitiesOf(c.Sys).Observation.Observe(signals.Closing(t.Context()))
 		return slices.DeleteFunc(samples, func(x signals.Sample) bool { return x.Node != 1 })
 	}
 	call := func(method string, request []byte) {

@@ -82,7 +82,7 @@ func TestFirstMetricsPageComesLast(t *testing.T) {
 	sys, _ := withSlowMetrics(t, release)
 	stalled := noise.Watch(t)
 	read := func(ctx context.Context, wantPage bool) string {
-		samples, missing := sys.(signals.Source).Observe(ctx)
+		samples, missing := loadgen.CapabilitiesOf(sys).Observation.Observe(ctx)
 		page := slices.ContainsFunc(samples, func(x signals.Sample) bool { return x.Name == signals.CPUTime })
 		if wantPage && !page && stalled() {
 			noise.Fatalf(t, "the page did not arrive in time; missing: %q", missing)

@@ -23,7 +23,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"raftrig/internal/cluster/monitor"
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/cluster/tlsfiles"
 	"raftrig/internal/host/started"
 	"raftrig/internal/results/past"
@@ -76,7 +75,7 @@ func Product() loadgen.Product {
 			for i, id := range ids[:min(len(ids), len(hosts))] { // by which the page of a silent member is found
 				s.observed[i].member.member = id
 			}
-			return s, nil
+			return s.declare(), nil
 		},
 		Discover: func(ctx context.Context, endpoints []string, note func(string)) ([]string, error) {
 			hosts, err := endpoint.Parse(strings.Join(endpoints, ","), "http", "https")
@@ -99,7 +98,9 @@ func Product() loadgen.Product {
 		Recall: func(ctx context.Context, q past.Query) (*record.Run, *past.Search, error) {
 			return prometheus.Diagnose(ctx, inPrometheus(), prometheus.Access{TLS: files, Login: login}, q)
 		},
-		Cleanup: func(ctx context.Context, s loadgen.System) (string, error) { return s.(*system).cleanup(ctx) },
+		Cleanup: func(ctx context.Context, s loadgen.System) (string, error) {
+			return loadgen.Underlying(s).(*system).cleanup(ctx)
+		},
 	}
 }
 
@@ -124,8 +125,17 @@ type system struct {
 	tap func(lane int) laneTap
 }
 
-// AnyThread implements optional.ThreadAgnostic.
-func (s *system) AnyThread() bool { return s.secure == nil }
+// declare returns the system with its capabilities.
+func (s *system) declare() loadgen.System {
+	return loadgen.Declare(s, loadgen.Capabilities{
+		AnyThread:   s.secure == nil,
+		Safety:      loadgen.Safety{Inspector: s, Hasher: s, ArchiveWrites: s.ArchiveWrites, InspectWorkload: s.InspectWorkload, Audit: s.Audit},
+		Observation: loadgen.Observation{Poller: s, Observe: s.Observe, ObservesStatus: true, Ping: s.Ping},
+		Membership:  loadgen.Membership{Reconfigurer: s},
+		Leadership:  loadgen.Leadership{RequestTransfer: s.RequestTransfer},
+		Storage:     loadgen.Storage{Reserver: s, LogGrower: s, Compact: s.Compact, Defragment: s.Defragment},
+	})
+}
 
 // Dial implements loadgen.System.
 func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
@@ -138,7 +148,11 @@ func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	if w.Observer != nil {
 		return s.dialKubernetes(p)
 	}
-	return s.follow(p)
+	c, err := s.follow(p)
+	if err != nil {
+		return nil, err
+	}
+	return follow.Declare(c), nil
 }
 
 func (s *system) follow(p *protocol) (*follow.Client, error) {
@@ -443,7 +457,7 @@ func (s *system) TransferLeader(ctx context.Context, node int) error {
 	return s.moveLeader(ctx, leader, node, members[node-1].member)
 }
 
-// RequestTransfer implements optional.Transferrer.
+// RequestTransfer implements loadgen.Leadership.RequestTransfer.
 func (s *system) RequestTransfer(ctx context.Context, leader, node int) error {
 	if !s.discovered { // otherwise a peer address need not identify its node
 		list, _ := s.list(ctx, leader) // after an error, the node itself is asked for its ID
@@ -453,7 +467,7 @@ func (s *system) RequestTransfer(ctx context.Context, leader, node int) error {
 	}
 	m, err := s.member(ctx, node)
 	if err != nil {
-		return fmt.Errorf("transfer to node %d: %w: %w", node, optional.ErrNotSent, err)
+		return fmt.Errorf("transfer to node %d: %w: %w", node, loadgen.ErrNotSent, err)
 	}
 	return s.moveLeader(ctx, leader, node, m.member)
 }

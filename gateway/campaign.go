@@ -30,7 +30,7 @@ func (s *Server) Campaign(ctx context.Context, _ *gatewaypb.CampaignRequest) (*g
 	return &gatewaypb.CampaignResponse{}, nil
 }
 
-// Campaign implements optional.Campaigner.
+// Campaign implements loadgen.Leadership.Campaign.
 func (c *remote) Campaign(ctx context.Context, node int) error {
 	if err := c.call(ctx, c.addrs[node-1], frame.Campaign, new(gatewaypb.CampaignRequest), new(gatewaypb.CampaignResponse)); err != nil {
 		return fmt.Errorf("campaign of node %d: %w", node, err)

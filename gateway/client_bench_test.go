@@ -94,7 +94,7 @@ func (c timing) Submit(id uint32, op loadgen.Operation) bool {
 // another process, so all allocations counted are the client's.
 func TestClientNoAllocations(t *testing.T) {
 	l := newClosedLoop(t, instant(t), 100)
-	l.Client = timing{l.Client.(clienttest.Client)}
+	l.Client = timing{loadgen.Underlying(l.Client).(clienttest.Client)}
 	defer l.Client.Close()
 	l.Run(10_000, 10)
 	if n := testing.AllocsPerRun(20, func() { l.Run(1000, 1); l.Run(1000, 10); l.Run(1000, 100) }); n != 0 {

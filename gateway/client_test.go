@@ -261,7 +261,7 @@ func newClientRigAt(tb testing.TB, w loadgen.Wiring, addrs []netip.AddrPort) *cl
 		if err != nil {
 			return nil, err
 		}
-		return c.(clienttest.Client), nil
+		return loadgen.Underlying(c).(clienttest.Client), nil
 	})
 }
 
@@ -377,7 +377,7 @@ func TestClientTellsWhenItSentAgain(t *testing.T) {
 			complete(id, c)
 		}
 		c, err := system(addrsOf(nodes)).Dial(w)
-		return timing{c.(clienttest.Client)}, err
+		return timing{loadgen.Underlying(c).(clienttest.Client)}, err
 	})
 	r.Ready()
 	r.All()

@@ -23,7 +23,7 @@ func dialFrames(w loadgen.Wiring, c *remote) (loadgen.Client, error) {
 	if levels := c.levels.Load(); c.reading && levels != nil && !slices.Contains(*levels, p.read) {
 		return nil, loadgen.Usagef("CONSISTENCY=%v: the running servers reject this level: choose another, or start them with it enabled (see the product's README)", w.Consistency)
 	}
-	return follow.New(w, c.addrs, p, follow.Options{Request: frame.HeaderLen + p.most, FollowerReads: true})
+	return follow.Dial(w, c.addrs, p, follow.Options{Request: frame.HeaderLen + p.most, FollowerReads: true})
 }
 
 // Open implements follow.Protocol: an empty request asks who leads.

@@ -19,7 +19,7 @@ func commonRig(t *testing.T, w loadgen.Wiring, fixtures ...*serverFixture) *clie
 	t.Helper()
 	return clienttest.NewRig(t, w, func(w loadgen.Wiring) (clienttest.Client, error) {
 		c, err := commonSystem(addrsOfFixtures(fixtures...)).Dial(w)
-		return c.(clienttest.Client), err
+		return loadgen.Underlying(c).(clienttest.Client), err
 	})
 }
 

@@ -67,7 +67,7 @@ func startGroups(t *testing.T, w loadgen.Wiring, opts ServerOptions, serve func(
 		if err != nil {
 			return nil, err
 		}
-		return client.(clienttest.Client), nil
+		return loadgen.Underlying(client).(clienttest.Client), nil
 	})
 	c.Ready()
 	return c

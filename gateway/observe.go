@@ -31,7 +31,7 @@ const (
 	unmetered
 )
 
-// Observe implements signals.Source. A server that reports no signals is not asked again.
+// Observe implements loadgen.Observation.Observe. A server that reports no signals is not asked again.
 func (c *remote) Observe(ctx context.Context) (samples []signals.Sample, missing []string) {
 	if c.metering == nil {
 		c.metering, c.readAtS = make([]metering, len(c.addrs)), make([]float64, len(c.addrs))

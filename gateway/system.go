@@ -52,7 +52,7 @@ func product(name string, port int, reads []loadgen.Consistency, open func([]net
 			addrs, err := sock.Resolve(ctx, hosts, port)
 			c := open(addrs)
 			c.reading = reading
-			return c, err
+			return c.declare(), err
 		},
 	}
 }
@@ -67,8 +67,16 @@ type remote struct {
 	readAtS  []float64                        // by node: its clock at the last reading
 }
 
-// AnyThread implements optional.ThreadAgnostic.
-func (*remote) AnyThread() bool { return true }
+// declare returns the system with its capabilities.
+func (c *remote) declare() loadgen.System {
+	return loadgen.Declare(c, loadgen.Capabilities{
+		AnyThread:   true,
+		Safety:      loadgen.Safety{Inspector: c},
+		Observation: loadgen.Observation{Observe: c.Observe},
+		Membership:  loadgen.Membership{Reconfigurer: c},
+		Leadership:  loadgen.Leadership{GroupTransferrer: c, Campaign: c.Campaign, RequestTransfer: c.RequestTransfer},
+	})
+}
 
 // Dial implements loadgen.System.
 func (c *remote) Dial(w loadgen.Wiring) (loadgen.Client, error) { return c.dial(w, c) }
@@ -151,7 +159,7 @@ func (c *remote) TransferLeader(ctx context.Context, node int) error {
 	return c.RequestTransfer(ctx, leader, node)
 }
 
-// RequestTransfer implements optional.Transferrer.
+// RequestTransfer implements loadgen.Leadership.RequestTransfer.
 func (c *remote) RequestTransfer(ctx context.Context, leader, node int) error {
 	return c.requestTransfer(ctx, leader, &gatewaypb.TransferLeaderRequest{To: uint32(node)})
 }

@@ -39,7 +39,7 @@ func commonSystem(addrs []netip.AddrPort) *remote {
 
 func dialGRPC(w loadgen.Wiring, c *remote) (loadgen.Client, error) {
 	p := newProtocol(w)
-	return follow.New(w, c.addrs, p, follow.Options{Request: p.most, FollowerReads: true})
+	return follow.Dial(w, c.addrs, p, follow.Options{Request: p.most, FollowerReads: true})
 }
 
 var grpcMethods = map[frame.Kind]string{

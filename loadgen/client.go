@@ -9,7 +9,7 @@ import (
 
 // Client is one lane's connection to a system under test. The lane calls
 // every method from one goroutine, on one locked OS thread unless the System
-// waives that with AnyThread (see internal/cluster/optional).
+// waives that with [Capabilities].AnyThread.
 //
 // Ids are slots, 0 to Wiring.Slots-1, so a client keeps the state of a request
 // in arrays and allocates nothing on its path. Each id that Submit accepted

@@ -107,6 +107,7 @@ type lane struct {
 	number int
 	clock  Clock
 	client Client
+	can    ClientCapabilities
 	halt   *halt
 	rec    *recorder
 	thread lanethread.Thread

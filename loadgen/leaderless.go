@@ -2,8 +2,8 @@ package loadgen
 
 // readsWithoutLeader reports whether the client takes reads although it is not Ready.
 func (l *lane) readsWithoutLeader() bool {
-	reader, ok := l.client.(LeaderlessReader)
-	return ok && l.cfg.Reads > 0 && reader.ReadsWithoutLeader()
+	reader := l.can.LeaderlessReader
+	return reader != nil && l.cfg.Reads > 0 && reader.ReadsWithoutLeader()
 }
 
 // issueReads is issue without a leader: it sends the burst's reads, and drops its writes.

@@ -33,7 +33,7 @@ type Reconfigurer interface {
 	ChangeMembers(ctx context.Context, change Change, node int) error
 }
 
-// VoterLimiter is a Reconfigurer that supports only so many voters, even during a change.
+// VoterLimiter states Membership.MaxVoters for a System without a declaration.
 type VoterLimiter interface {
 	MaxVoters() int
 }

@@ -98,8 +98,7 @@ type Result struct {
 	waits waits
 }
 
-// Library is a Client that hands requests to a client library, as those of package
-// calls do. The record says so.
+// Library states [ClientCapabilities].Library for a Client without a declaration.
 type Library interface{ Library() }
 
 // ErrNoLeader is returned when no lane's client became ready.
@@ -183,16 +182,21 @@ func (r *Rig) Run() (*Result, error) {
 			ReadFrom: r.cfg.ReadFrom, Readers: r.cfg.Readers, Workload: r.cfg.Workload, Observer: l.observer(),
 			Clock: l.clock, Complete: l.completed, Event: l.event, Fail: l.fail, reason: &l.reason,
 		})
+		if err == nil {
+			l.client = Underlying(c) // spares each request a forwarding call
+			if l.can, err = ClientCapabilitiesOf(c); err != nil {
+				_ = c.Close()
+			}
+		}
 		if err != nil {
 			for _, l := range r.lanes[:i] {
 				_ = l.client.Close()
 			}
 			return nil, fmt.Errorf("lane %d: %w", l.number, err)
 		}
-		l.client = c
-		_, r.library = c.(Library)
+		r.library = l.can.Library
 		if l.groups != nil {
-			l.groups.router, _ = c.(GroupRouter)
+			l.groups.router = l.can.GroupRouter
 		}
 	}
 	if r.opt.Virtual != nil {
@@ -356,7 +360,7 @@ func (r *Rig) prepare(i int, l *lane) error {
 		}
 	}
 	limit := l.clock.Now() + r.opt.ReadyTimeout.Nanoseconds()
-	connector, _ := l.client.(Connector)
+	connector := l.can.Connector
 	most := 0
 	for !l.client.Ready() {
 		if fault := r.halt.fault.Load(); fault != nil {

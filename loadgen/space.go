@@ -1,6 +1,6 @@
 package loadgen
 
-// LogGrower is an optional interface of a System whose nodes, with Memory
+// LogGrower is a System whose nodes, with Memory
 // durability, keep every request in /dev/shm until they stop. The client then
 // refuses an open-loop run that would not fit.
 type LogGrower interface {

@@ -132,11 +132,11 @@ func TestTLSAndLogin(t *testing.T) {
 			if c.args != nil {
 				return
 			}
-			if err := cluster.Sys.(*system).ChangeMembers(t.Context(), loadgen.Remove, 1); !errors.Is(err, errors.ErrUnsupported) {
+			if err := loadgen.Underlying(cluster.Sys).(*system).ChangeMembers(t.Context(), loadgen.Remove, 1); !errors.Is(err, errors.ErrUnsupported) {
 				t.Errorf("removing a server of an existing cluster: %v", err)
 			}
 			// Status queries share one connection, and so one login.
-			s := newSystem(new(access), cluster.Sys.(*system).addrs[:1])
+			s := newSystem(new(access), loadgen.Underlying(cluster.Sys).(*system).addrs[:1])
 			defer s.Close()
 			before, _ := connections()
 			for range 5 {

@@ -16,7 +16,7 @@ func newRig(tb testing.TB, addrs []netip.AddrPort, slots int) *clienttest.Rig {
 	tb.Helper()
 	return clienttest.NewRig(tb, loadgen.Wiring{Slots: slots, Size: 64}, func(w loadgen.Wiring) (*follow.Client, error) {
 		c, err := newSystem(new(access), addrs).Dial(w)
-		return c.(*follow.Client), err
+		return loadgen.Underlying(c).(*follow.Client), err
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 )
 
@@ -28,7 +29,7 @@ func TestExistingCluster(t *testing.T) {
 	if err := c.Local.StartAll(); err != nil {
 		t.Fatal(err)
 	}
-	addr := c.Sys.(*system).addrs[1]
+	addr := loadgen.Underlying(c.Sys).(*system).addrs[1]
 	api := func(request string, body any) error {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
@@ -37,7 +38,7 @@ func TestExistingCluster(t *testing.T) {
 	// A late route makes the metadata leader forget that peer's storage until the peer reports again.
 	// So all routes come first, and the stream then shows that the leader can place three replicas.
 	c.Until("every node's routes", func() string {
-		for _, node := range c.Sys.(*system).addrs {
+		for _, node := range loadgen.Underlying(c.Sys).(*system).addrs {
 			g, err := new(access).greet(t.Context(), node)
 			if err != nil {
 				return err.Error()

@@ -59,7 +59,7 @@ func dialGroups(single *protocol, addrs []netip.AddrPort, all streams) (loadgen.
 	if err != nil {
 		return nil, err
 	}
-	return &groupClient{Client: c, p: p}, nil
+	return follow.Declare(&groupClient{Client: c, p: p}), nil
 }
 
 // Poll implements loadgen.Client.

@@ -34,7 +34,7 @@ func newGroupRig(t *testing.T, groups, slots int, mute bool) (*scriptedStreams, 
 		sys := newSystem(new(access), addrs)
 		sys.count.Store(int64(groups))
 		c, err := sys.Dial(w)
-		return c.(*groupClient), err
+		return loadgen.Underlying(c).(*groupClient), err
 	})
 }
 

@@ -133,7 +133,7 @@ func TestManyStreams(t *testing.T) {
 	expect(2, "RAFT_GROUPS=5, not 1", "init-cluster")
 
 	// With no leader on node 3, its death needs no election of 4 to 9 s.
-	s := c.Sys.(*system)
+	s := loadgen.Underlying(c.Sys).(*system)
 	c.Eventually("no leader on node 3", func() error {
 		reigns := cluster.Reigns(c.Status())
 		group := slices.IndexFunc(reigns, func(r cluster.Reign) bool { return r.Leader%3 == 0 })

@@ -8,6 +8,7 @@ import (
 
 	"raftrig/internal/system/wait"
 	"raftrig/internal/testkit/forward"
+	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 )
 
@@ -51,7 +52,7 @@ func startUnadvertised(t *testing.T) owner {
 		t.Fatal(err)
 	}
 	awaitRoutes(c, c.Hosts, "8222")
-	return owner{T: t, cluster: c, addr: c.Sys.(*system).addrs[0]}
+	return owner{T: t, cluster: c, addr: loadgen.Underlying(c.Sys).(*system).addrs[0]}
 }
 
 func TestDiagnoseStreams(t *testing.T) {

@@ -63,9 +63,6 @@ func (s *system) SetMembers(nodes []int) {
 	s.members.Store(&nodes)
 }
 
-// MaxVoters implements loadgen.VoterLimiter.
-func (s *system) MaxVoters() int { return maxReplicas }
-
 // current returns the status of the members, without that of spares.
 func (s *system) current(nodes []loadgen.NodeStatus) []loadgen.NodeStatus {
 	if members := s.members.Load(); members != nil {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftrig/internal/dev/replacetest"
+	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 )
 
@@ -16,7 +17,7 @@ func TestReplaceLeader(t *testing.T) {
 	c := clustertest.Start(t, p)
 	removed := replacetest.Leader(t, c, Product(), 1500)
 	c.Until("the meta group", func() string {
-		nodes, servers := c.Sys.(*system).look(t.Context())
+		nodes, servers := loadgen.Underlying(c.Sys).(*system).look(t.Context())
 		meta := slices.IndexFunc(servers, func(x server) bool { return x.Name != "" && x.Name == x.first })
 		if meta < 0 || len(servers[meta].peers) != 2 || slices.Contains(servers[meta].peers, peerID(removed)) {
 			return fmt.Sprintf("%+v", servers)

@@ -188,7 +188,7 @@ func (o *observer) matcher() func(*varz) int {
 	}
 }
 
-// Ping implements optional.Pinger.
+// Ping implements loadgen.Observation.Ping.
 func (o *observer) Ping(ctx context.Context, node int) time.Duration {
 	probe := &o.members[node-1].probe
 	if !probe.addr.IsValid() {

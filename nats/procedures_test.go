@@ -11,6 +11,7 @@ import (
 	"raftrig/internal/dev/advicetest"
 	"raftrig/internal/system/capability"
 	"raftrig/internal/testkit/forward"
+	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 )
 
@@ -31,7 +32,7 @@ func TestCheckRefusesALaggingReplica(t *testing.T) {
 	}
 	p.Form(c)
 	c.Transfer(1)
-	user := owner{T: t, cluster: c, addr: c.Sys.(*system).addrs[0]}
+	user := owner{T: t, cluster: c, addr: loadgen.Underlying(c.Sys).(*system).addrs[0]}
 	user.until("CONSUMER.CREATE."+stream+".WORKER", map[string]any{"stream_name": stream, "config": map[string]any{"durable_name": "WORKER"}})
 	user.keepPublishing(subject)
 

@@ -85,7 +85,7 @@ func TestOutcomes(t *testing.T) {
 	}
 	out := load()
 	last := c.Agreed().Count
-	talk, err := new(access).dial(t.Context(), c.Sys.(*system).addrs[0])
+	talk, err := new(access).dial(t.Context(), loadgen.Underlying(c.Sys).(*system).addrs[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,17 +127,17 @@ func TestOutcomes(t *testing.T) {
 	last = c.Agreed().Count
 	status, stdout, stderr = c.Client("", "-out", t.TempDir(), "-pace", "park", "-mode", "open", "-rate", "100", "-warmup", "0", "-measure", "100ms", "-leader", "0", "-preload", "-keys", "300", "-size", "1k")
 	c.Agreed()
-	if _, servers := c.Sys.(*system).look(t.Context()); status != 0 && status != 3 || !strings.Contains(stdout, "3 of 3 nodes have each of ") ||
+	if _, servers := loadgen.Underlying(c.Sys).(*system).look(t.Context()); status != 0 && status != 3 || !strings.Contains(stdout, "3 of 3 nodes have each of ") ||
 		servers[0].stream.State.Messages < 300 || servers[0].stream.State.First != last+1 {
 		t.Errorf("exit status %d, %+v: %s%s", status, servers[0].stream.State, stdout, stderr)
 	}
 
 	// A full stream lets its oldest messages go, and they still count.
-	full, limit, err := c.Sys.(*system).limitOf(t.Context(), 0, stream)
+	full, limit, err := loadgen.Underlying(c.Sys).(*system).limitOf(t.Context(), 0, stream)
 	if err != nil || limit <= 0 {
 		t.Fatalf("the stream was created with a limit of %d: %v", limit, err)
 	}
-	if err := new(access).ask(t.Context(), c.Sys.(*system).addrs[0], "$JS.API.STREAM.UPDATE."+stream, withLimit(full, 1000), &says); err != nil {
+	if err := new(access).ask(t.Context(), loadgen.Underlying(c.Sys).(*system).addrs[0], "$JS.API.STREAM.UPDATE."+stream, withLimit(full, 1000), &says); err != nil {
 		t.Fatal(err)
 	}
 	status, stdout, stderr = c.Client("verify", "-out", load())
@@ -153,7 +153,7 @@ func TestLateNode(t *testing.T) {
 	t.Parallel() // it mostly waits for elections
 	p.Form = nil
 	c := clustertest.New(t, p, p.Durable(t, record.Written, "{dir}/data")...)
-	s := c.Sys.(*system)
+	s := loadgen.Underlying(c.Sys).(*system)
 	api := func(request string, body any) error {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
@@ -169,7 +169,7 @@ func TestLateNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = newSystem(s.access, s.addrs) // as init-cluster, it has never seen the stream
-	s.pages = c.Sys.(*system).pages
+	s.pages = loadgen.Underlying(c.Sys).(*system).pages
 	defer s.Close()
 	for id := range clustertest.Nodes {
 		c.Kill(id + 1)

@@ -18,19 +18,13 @@ const (
 	silence = 3 * time.Second
 )
 
-// Observe implements signals.Source.
+// Observe implements loadgen.Observation.Observe.
 func (s *system) Observe(ctx context.Context) ([]signals.Sample, []string) {
 	if s.streams().grouped() {
 		s.observer.followNoStream()
 	}
 	return s.observer.observe(ctx)
 }
-
-// Ping implements optional.Pinger.
-func (s *system) Ping(ctx context.Context, node int) time.Duration { return s.observer.Ping(ctx, node) }
-
-// ObservesStatus keeps Status out of the signals: it counts messages, and Observe Raft entries.
-func (s *system) ObservesStatus() {}
 
 // sampler collects the samples of one node.
 type sampler struct {

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 	"raftrig/record"
 )
@@ -33,7 +34,7 @@ func startSingle(t *testing.T, conf string) owner {
 	p.Argv, p.Form = append(p.Argv[:slices.Index(p.Argv, "--cluster_name")], "-c", tempFile(t, conf)), nil
 	c := clustertest.New(t, p)
 	c.StartNode(1)
-	o := owner{T: t, cluster: c, addr: c.Sys.(*system).addrs[0]}
+	o := owner{T: t, cluster: c, addr: loadgen.Underlying(c.Sys).(*system).addrs[0]}
 	o.until("INFO", nil)
 	return o
 }
@@ -383,7 +384,7 @@ func TestNodesAreReplicas(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitRoutes(c, five.Hosts, "8222")
-	o := owner{T: t, cluster: c, addr: c.Sys.(*system).addrs[0]}
+	o := owner{T: t, cluster: c, addr: loadgen.Underlying(c.Sys).(*system).addrs[0]}
 	o.create("ORDERS", map[string]any{"num_replicas": 5})
 	all := []string{"-endpoints", strings.Join(five.Hosts, ","), "-inspect", "-mode", "open", "-rate", "50"}
 	measure := func(replicas int, want string) {

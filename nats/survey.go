@@ -27,12 +27,7 @@ const (
 	listers = 4
 )
 
-// Survey implements signals.Surveyor.
-func (s *system) Survey(ctx context.Context) func(context.Context) (first, last []signals.Sample, missing []string) {
-	return s.observer.Survey(ctx)
-}
-
-// Survey implements signals.Surveyor.
+// Survey implements loadgen.Observation.Survey.
 func (o *observer) Survey(ctx context.Context) func(context.Context) (first, last []signals.Sample, missing []string) {
 	before := o.takeCensus(ctx)
 	return func(ctx context.Context) (first, last []signals.Sample, missing []string) {

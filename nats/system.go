@@ -20,7 +20,6 @@ import (
 	"time"
 
 	"raftrig/internal/cluster/monitor"
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/cluster/tlsfiles"
 	"raftrig/internal/fault/liveness"
 	"raftrig/internal/host/started"
@@ -91,12 +90,12 @@ func Product() loadgen.Product {
 			if watch != nil {
 				w := newWatched(known, watch, addrs)
 				w.monitorAt(&at, addrs)
-				return w, nil
+				return w.declare(), nil
 			}
 			if known != nil {
 				s := newSystem(known, addrs)
 				s.observer.monitorAt(&at, addrs)
-				return s, nil
+				return s.declare(), nil
 			}
 			a, err := read(false)
 			if err != nil {
@@ -113,13 +112,13 @@ func Product() loadgen.Product {
 				if groups > 1 {
 					return nil, errExistingGroups
 				}
-				return s, nil
+				return s.declare(), nil
 			}
 			s.wanted = streams(groups)
 			for _, addr := range addrs {
 				s.pages = append(s.pages, netip.AddrPortFrom(addr.Addr(), uint16(httpPort)))
 			}
-			return s, nil
+			return s.declare(), nil
 		},
 		Discover: func(ctx context.Context, endpoints []string, note func(string)) (hosts []string, err error) {
 			if groups > 1 {
@@ -141,10 +140,12 @@ func Product() loadgen.Product {
 			}
 			return known.discover(ctx, endpoints, port, note)
 		},
-		Cleanup: func(ctx context.Context, s loadgen.System) (string, error) { return s.(*system).cleanup(ctx) },
-		Purge:   func(ctx context.Context, s loadgen.System) error { return s.(*system).purge(ctx) },
+		Cleanup: func(ctx context.Context, s loadgen.System) (string, error) {
+			return loadgen.Underlying(s).(*system).cleanup(ctx)
+		},
+		Purge: func(ctx context.Context, s loadgen.System) error { return loadgen.Underlying(s).(*system).purge(ctx) },
 		Form: func(ctx context.Context, s loadgen.System, did func(string)) (string, error) {
-			return s.(*system).form(ctx, did)
+			return loadgen.Underlying(s).(*system).form(ctx, did)
 		},
 		FormExtra: func() time.Duration { return time.Duration(max(0, groups-1)) * formPerStream },
 	}
@@ -172,8 +173,19 @@ func newSystem(a *access, addrs []netip.AddrPort) *system {
 		stored: make([]atomic.Bool, len(addrs)), readings: make([]atomic.Pointer[groupReading], len(addrs)), observer: newObserver(a, stream, addrs)}
 }
 
-// AnyThread implements optional.ThreadAgnostic.
-func (s *system) AnyThread() bool { return s.secure == nil }
+// declare returns the system with its capabilities.
+func (s *system) declare() loadgen.System {
+	return loadgen.Declare(s, loadgen.Capabilities{
+		AnyThread: s.secure == nil,
+		PreVote:   new(false), // its Raft has none, which exempts it from the liveness check of returning followers
+		Safety:    loadgen.Safety{Inspector: s, Hasher: s},
+		// ObservesStatus keeps Status out of the signals: it counts messages, and Observe Raft entries.
+		Observation: loadgen.Observation{Observe: s.Observe, ObservesStatus: true, Survey: s.observer.Survey, Ping: s.observer.Ping},
+		Membership:  loadgen.Membership{Reconfigurer: s, MemberSetter: s, MaxVoters: maxReplicas},
+		Leadership:  loadgen.Leadership{GroupTransferrer: s, RequestTransfer: s.RequestTransfer},
+		Storage:     loadgen.Storage{Reserver: s},
+	})
+}
 
 // Dial implements loadgen.System.
 func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
@@ -181,7 +193,7 @@ func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	if all := s.findStreams(context.Background()); all.grouped() {
 		return dialGroups(p, s.addrs, all)
 	}
-	return follow.New(w, s.addrs, p, follow.Options{Request: maxPublish + w.Size, Forgetful: true})
+	return follow.Dial(w, s.addrs, p, follow.Options{Request: maxPublish + w.Size, Forgetful: true})
 }
 
 // Close implements loadgen.System.
@@ -339,9 +351,6 @@ var (
 	errRecovering = errors.New("it has not recovered stream " + stream + ", and knows no meta leader")
 	errVanished   = fmt.Errorf("stream %s %w", stream, liveness.ErrVanished)
 )
-
-// PreVote exempts NATS from the liveness check of returning followers: its Raft has no pre-vote.
-func (s *system) PreVote() bool { return false }
 
 // Status implements loadgen.System.
 func (s *system) Status(ctx context.Context) []loadgen.NodeStatus {
@@ -537,18 +546,18 @@ func (s *system) TransferLeader(ctx context.Context, node int) error {
 	return s.stepDownFor(ctx, leader, node, servers[node-1].Name)
 }
 
-// RequestTransfer implements optional.Transferrer. A leader picks another successor if the
+// RequestTransfer implements loadgen.Leadership.RequestTransfer. A leader picks another successor if the
 // preferred one is not current.
 func (s *system) RequestTransfer(ctx context.Context, leader, node int) error {
 	if s.pages == nil || s.existing.Load() {
 		if err := s.TransferLeader(ctx, node); err != nil { // a leader that is asked answers at once
-			return fmt.Errorf("%w: %w", optional.ErrNotSent, err)
+			return fmt.Errorf("%w: %w", loadgen.ErrNotSent, err)
 		}
 		return nil
 	}
 	var from, to server
 	if err := nodehttp.Get(ctx, s.pages[leader-1], "/varz", &from); err != nil {
-		return fmt.Errorf("transfer from node %d: %w: %w", leader, optional.ErrNotSent, err)
+		return fmt.Errorf("transfer from node %d: %w: %w", leader, loadgen.ErrNotSent, err)
 	}
 	brief, cancel := context.WithTimeout(ctx, requestTimeout/4)
 	defer cancel()

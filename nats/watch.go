@@ -240,6 +240,13 @@ func newWatched(a *access, t *target, addrs []netip.AddrPort) watched {
 
 var errWatching = fmt.Errorf("a watch only reads: %w", errors.ErrUnsupported)
 
+// declare returns the system with its capabilities.
+func (w watched) declare() loadgen.System {
+	return loadgen.Declare(w, loadgen.Capabilities{
+		Observation: loadgen.Observation{Observe: w.Observe, ObservesStatus: true, Survey: w.Survey, Ping: w.Ping},
+	})
+}
+
 // Dial implements loadgen.System.
 func (watched) Dial(loadgen.Wiring) (loadgen.Client, error) { return nil, errWatching }
 
@@ -252,16 +259,13 @@ func (w watched) Close() error {
 	return nil
 }
 
-// Observe implements signals.Source.
+// Observe implements loadgen.Observation.Observe.
 func (w watched) Observe(ctx context.Context) ([]signals.Sample, []string) { return w.observe(ctx) }
 
-// Ping implements optional.Pinger.
+// Ping implements loadgen.Observation.Ping.
 func (w watched) Ping(ctx context.Context, node int) time.Duration {
 	return w.observer.Ping(ctx, 1+slices.Index(w.numbers, node))
 }
-
-// ObservesStatus is as for system.
-func (watched) ObservesStatus() {}
 
 // Status implements loadgen.System.
 func (w watched) Status(ctx context.Context) []loadgen.NodeStatus {

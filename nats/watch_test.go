@@ -29,7 +29,7 @@ func TestWatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitRoutes(c, c.Hosts, "8333")
-	app := owner{T: t, cluster: c, addr: c.Sys.(*system).addrs[0], user: "app"}
+	app := owner{T: t, cluster: c, addr: loadgen.Underlying(c.Sys).(*system).addrs[0], user: "app"}
 	app.create("ORDERS", map[string]any{"num_replicas": 3})
 	app.publish("orders", 1)
 
@@ -55,7 +55,7 @@ func TestWatch(t *testing.T) {
 		c.Until("the signals", func() string {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 			defer cancel()
-			got := strings.ReplaceAll(fmt.Sprint(sys.(signals.Source).Observe(ctx)), "  ", " ")
+			got := strings.ReplaceAll(fmt.Sprint(loadgen.CapabilitiesOf(sys).Observation.Observe(ctx)), "  ", " ")
 			if i := slices.IndexFunc(want, func(w string) bool { return !regexp.MustCompile(w).MatchString(got) }); i >= 0 {
 				return fmt.Sprintf("no %s in %s", want[i], got)
 			}
@@ -79,7 +79,7 @@ func TestWatch(t *testing.T) {
 
 	down := leader.Node%3 + 1
 	c.Kill(down)
-	app.addr = c.Sys.(*system).addrs[leader.Node-1]
+	app.addr = loadgen.Underlying(c.Sys).(*system).addrs[leader.Node-1]
 	app.publish("orders", 1)
 	shows(monitored, fmt.Sprintf(`up %d 0 0`, down), fmt.Sprintf(`lag_entries %d 0 [1-9]`, down), `(up . 0 1.*){2}`, `writes_total . 0 4\b`)
 	// A replica that is down from the start is still a node, and keeps its number.

@@ -38,7 +38,7 @@ func TestReplaceLeader(t *testing.T) {
 				t.Helper()
 				c.Until(fmt.Sprint("voters ", voters), func() string {
 					if client.Form != nil {
-						sys.(loadgen.MemberSetter).SetMembers(voters)
+						loadgen.CapabilitiesOf(sys).Membership.MemberSetter.SetMembers(voters)
 						ctx, cancel := context.WithTimeout(t.Context(), clustertest.Patience)
 						defer cancel()
 						if _, err := client.Form(ctx, sys, func(string) {}); err != nil {
@@ -57,7 +57,7 @@ func TestReplaceLeader(t *testing.T) {
 			change := func(change loadgen.Change, node int) {
 				t.Helper()
 				c.Until("a membership change", func() string {
-					if err := sys.(loadgen.Reconfigurer).ChangeMembers(t.Context(), change, node); err != nil {
+					if err := loadgen.CapabilitiesOf(sys).Membership.Reconfigurer.ChangeMembers(t.Context(), change, node); err != nil {
 						return err.Error()
 					}
 					return ""

@@ -11,6 +11,7 @@ import (
 
 	"raftrig/internal/httpclient/textvalue"
 	"raftrig/loadgen"
+	"raftrig/loadgen/follow"
 	"raftrig/loadgen/nodehttp"
 	"raftrig/loadgen/sock"
 )
@@ -45,10 +46,11 @@ func Product() loadgen.Product {
 			if err != nil {
 				return nil, err
 			}
-			return &system{addrs: addrs}, nil
+			return (&system{addrs: addrs}).declare(), nil
 		},
 		Form: func(ctx context.Context, s loadgen.System, did func(string)) (string, error) {
-			return initCluster(ctx, s.(*system).addrs, s.(*system).memberIDs(), did, s.(*system).nonVoters...)
+			own := loadgen.Underlying(s).(*system)
+			return initCluster(ctx, own.addrs, own.memberIDs(), did, own.nonVoters...)
 		},
 	}
 }
@@ -61,11 +63,24 @@ type system struct {
 	nonVoters []int
 }
 
-// Dial implements loadgen.System.
-func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) { return dial(w, s.addrs) }
+// declare returns the system with its capabilities.
+func (s *system) declare() loadgen.System {
+	return loadgen.Declare(s, loadgen.Capabilities{
+		AnyThread:  true,
+		Safety:     loadgen.Safety{Inspector: s},
+		Membership: loadgen.Membership{Reconfigurer: s, MemberSetter: s, NonVoterSetter: s},
+		Leadership: loadgen.Leadership{RequestTransfer: s.RequestTransfer},
+	})
+}
 
-// AnyThread implements optional.ThreadAgnostic.
-func (*system) AnyThread() bool { return true }
+// Dial implements loadgen.System.
+func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
+	c, err := dial(w, s.addrs)
+	if err != nil {
+		return nil, err
+	}
+	return follow.Declare(c), nil
+}
 
 // Status implements loadgen.System. A server that is not raftrig's has openraft's
 // metrics alone.
@@ -89,7 +104,7 @@ func (s *system) TransferLeader(ctx context.Context, node int) error {
 	return s.RequestTransfer(ctx, leader, node)
 }
 
-// RequestTransfer implements optional.Transferrer.
+// RequestTransfer implements loadgen.Leadership.RequestTransfer.
 func (s *system) RequestTransfer(ctx context.Context, leader, node int) error {
 	err := nodehttp.Post(ctx, s.addrs[leader-1], "/transfer-leader", node, nil)
 	var refused *nodehttp.StatusError

@@ -129,8 +129,8 @@ type Run struct {
 	Tenths []Tenth `json:"tenths,omitempty"`
 	// Proof is what was checked of what the system answered.
 	Proof Proof `json:"proof"`
-	// Lacked names the optional interfaces that the run would have used, and that the product's
-	// client does not implement. It is nil in older records, and empty if nothing was lacking.
+	// Lacked names the capabilities that the run would have used, and that the product's
+	// client does not have. It is nil in older records, and empty if nothing was lacking.
 	Lacked []string `json:"lacked,omitzero"`
 	// Hosts say where the CPU time of each host went in the measured window.
 	Hosts []HostShare `json:"hosts,omitempty"`

@@ -27,7 +27,8 @@ func product() loadgen.Product {
 		Flags:      func(f *flag.FlagSet) { f.IntVar(&port, "port", port, "the `port` of every node") },
 		Open: func(ctx context.Context, hosts []string) (loadgen.System, error) {
 			addrs, err := sock.Resolve(ctx, hosts, port)
-			return system(addrs), err
+			// The store has no further capabilities. The fields of this struct show what a system can add.
+			return loadgen.Declare(system(addrs), loadgen.Capabilities{}), err
 		},
 	}
 }
@@ -37,7 +38,7 @@ type system []netip.AddrPort
 
 // Dial makes the client of a lane: a request is Put or Get on one node.
 func (s system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
-	return calls.PerNode(w, s.Status, func(ctx context.Context, node int) (calls.Call, error) {
+	client, err := calls.PerNode(w, s.Status, func(ctx context.Context, node int) (calls.Call, error) {
 		db, err := store.Connect(ctx, s[node-1].String())
 		if err != nil {
 			return nil, err
@@ -50,6 +51,10 @@ func (s system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 			return nil, db.Put(ctx, op.Name(), value)
 		}, nil
 	})
+	if err != nil {
+		return nil, err
+	}
+	return loadgen.DeclareClient(client, client.Capabilities()), nil
 }
 
 // Status finds the leader, and is in the record.

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftrig/internal/results/signals"
+	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 	"raftrig/record"
 )
@@ -17,7 +18,7 @@ func testSignals(t *testing.T, p Product) {
 	c.Load(10, 64)
 	c.Reaches(leader, 200)
 	absent := func(names ...string) string {
-		samples, _ := c.Sys.(signals.Source).Observe(t.Context())
+		samples, _ := loadgen.CapabilitiesOf(c.Sys).Observation.Observe(t.Context())
 		for _, name := range names {
 			if !slices.ContainsFunc(samples, func(s signals.Sample) bool { return s.Node == leader && s.Name == name && s.Value > 0 }) {
 				return fmt.Sprintf("node %d has no %s: %v", leader, name, samples)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"raftrig/internal/cluster/optional"
 	"raftrig/loadgen"
 )
 
@@ -25,12 +24,12 @@ func mayBeNew(nodes []loadgen.NodeStatus) bool {
 // data, and would change the failover that is measured. So the statuses show that all nodes are
 // in one term, and the node refuses unless that is its library's initial one.
 func (c *Cluster) CampaignIfNew(ctx context.Context, nodes []loadgen.NodeStatus, node int) bool {
-	campaigner := optional.Of(c.System).Campaigner
-	if campaigner == nil || !mayBeNew(nodes) || !slices.Contains(Numbers(nodes), node) {
+	campaign := loadgen.CapabilitiesOf(c.System).Leadership.Campaign
+	if campaign == nil || !mayBeNew(nodes) || !slices.Contains(Numbers(nodes), node) {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
 	defer cancel()
-	_ = campaigner.Campaign(ctx, node) // otherwise the election follows a timeout
+	_ = campaign(ctx, node) // otherwise the election follows a timeout
 	return true
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/system/parallel"
 	"raftrig/internal/system/wait"
 	"raftrig/loadgen"
@@ -180,7 +179,7 @@ const transfersAtOnce = 32
 // Balance makes the answering nodes lead the groups in turn, so that any first groups are spread
 // evenly too. It gives up when no group has moved for ChangeTimeout, and returns the last status.
 func (c *Cluster) Balance(ctx context.Context) ([]loadgen.NodeStatus, error) {
-	transferrer := optional.Of(c.System).GroupTransferrer
+	transferrer := loadgen.CapabilitiesOf(c.System).Leadership.GroupTransferrer
 	var failure error
 	for fewest, moved := loadgen.MaxGroups+1, time.Now(); ; {
 		nodes, ok := c.Await(ctx, ChangeTimeout, LeaderAgreed)

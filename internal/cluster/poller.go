@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"raftrig/internal/cluster/optional"
 	"raftrig/loadgen"
 )
 
@@ -20,7 +19,7 @@ const (
 // Cheapest returns the cheapest status request of a system, and whether its answers are brief
 // in the sense of [loadgen.Poller]. The request covers all hosts, members or not.
 func Cheapest(sys loadgen.System) (request func(context.Context) []loadgen.NodeStatus, brief bool) {
-	if p := optional.Of(sys).Poller; p != nil {
+	if p := loadgen.CapabilitiesOf(sys).Observation.Poller; p != nil {
 		return withDeclared(p.Poll), true
 	}
 	return withDeclared(sys.Status), false

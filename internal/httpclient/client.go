@@ -19,8 +19,14 @@ type client struct {
 	answerAt int64
 }
 
-// AnyThread implements optional.ThreadAgnostic.
-func (*System) AnyThread() bool { return true }
+// declare returns the system with its capabilities.
+func (s *System) declare() loadgen.System {
+	return loadgen.Declare(s, loadgen.Capabilities{
+		AnyThread:  true,
+		Safety:     loadgen.Safety{SelfTest: s.SelfTest, FailedWriteRead: s.FailedWriteRead, Transcribe: s.Transcribe},
+		Membership: loadgen.Membership{ProbeMembers: s.ProbeMembers},
+	})
+}
 
 // Dial implements loadgen.System.
 func (s *System) Dial(w loadgen.Wiring) (loadgen.Client, error) {
@@ -30,7 +36,7 @@ func (s *System) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &client{Client: c, protocol: p}, nil
+	return follow.Declare(&client{Client: c, protocol: p}), nil
 }
 
 // Pin implements loadgen.Pinner.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"raftrig/internal/dev/contracttest"
 	"raftrig/internal/httpclient/http1"
 	"raftrig/internal/httpclient/httpapi"
 	"raftrig/internal/httpclient/textvalue"
@@ -21,7 +22,10 @@ import (
 func dial(t *testing.T, s *System, w loadgen.Wiring) *clienttest.Rig {
 	return clienttest.NewRig(t, w, func(w loadgen.Wiring) (*client, error) {
 		c, err := s.Dial(w)
-		lane, _ := c.(*client)
+		if err == nil {
+			contracttest.Client(t, c, contracttest.Follower)
+		}
+		lane, _ := loadgen.Underlying(c).(*client)
 		return lane, err
 	})
 }

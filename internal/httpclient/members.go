@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/membership"
 	"raftrig/internal/httpclient/httpapi"
+	"raftrig/internal/results/membership"
 	"raftrig/loadgen"
 )
 
@@ -22,7 +22,7 @@ type memberProbe struct {
 	shown   []Exchange // by node: the request that gave the evidence
 }
 
-// ProbeMembers implements membership.Prober.
+// ProbeMembers implements loadgen.Membership.ProbeMembers.
 func (s *System) ProbeMembers(ctx context.Context, limit time.Duration) (membership.Report, error) {
 	return (&memberProbe{System: s}).await(ctx, limit)
 }

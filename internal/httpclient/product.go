@@ -36,10 +36,14 @@ func Product(d *httpapi.Description) loadgen.Product {
 		},
 		Check: checkSize,
 		Open: func(ctx context.Context, hosts []string) (loadgen.System, error) {
-			return Open(ctx, d, hosts)
+			s, err := Open(ctx, d, hosts)
+			if err != nil {
+				return nil, err
+			}
+			return s.declare(), nil
 		},
 		Form: func(ctx context.Context, s loadgen.System, did func(string)) (string, error) {
-			return s.(*System).form(ctx, existing, did)
+			return loadgen.Underlying(s).(*System).form(ctx, existing, did)
 		},
 		Discover: func(_ context.Context, endpoints []string, _ func(string)) ([]string, error) {
 			existing = true

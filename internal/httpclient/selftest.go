@@ -45,7 +45,7 @@ type tester struct {
 	report func(Exchange) // may be nil
 }
 
-// SelfTest implements optional.SelfTester.
+// SelfTest implements loadgen.Safety.SelfTest.
 func (s *System) SelfTest(ctx context.Context, c loadgen.Config) error {
 	t := &tester{System: s, size: c.Size}
 	if err := t.run(ctx, false); err != nil {
@@ -54,7 +54,7 @@ func (s *System) SelfTest(ctx context.Context, c loadgen.Config) error {
 	return t.connections(ctx, c.Conns)
 }
 
-// FailedWriteRead implements optional.SelfTester.
+// FailedWriteRead implements loadgen.Safety.FailedWriteRead.
 func (s *System) FailedWriteRead() error {
 	if s.api.NotApplied == nil {
 		return nil

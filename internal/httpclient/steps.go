@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"raftrig/internal/cluster/membership"
 	"raftrig/internal/httpclient/httpapi"
+	"raftrig/internal/results/membership"
 )
 
 // Whether the nodes have old data is not known here, and servers refuse to repeat an init or a join

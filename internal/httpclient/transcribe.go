@@ -9,7 +9,7 @@ import (
 	"raftrig/record/history"
 )
 
-// Transcribe implements optional.Transcriber. The history does not say which node led, so node 1 stands for it.
+// Transcribe implements loadgen.Safety.Transcribe. The history does not say which node led, so node 1 stands for it.
 func (s *System) Transcribe(op history.Op, level loadgen.Consistency, size int) (request, value string) {
 	f := httpapi.Fill{Node: s.nodes[max(1, int(op.Node))-1], Key: new(keyName).of(uint64(op.Key)), Value: make([]byte, size)}
 	textvalue.Seal(f.Value, op.Value)

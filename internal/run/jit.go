@@ -89,10 +89,10 @@ func (r *Run) warmCompilers(ctx context.Context) (err error) {
 // primingRequests returns how many requests the cluster still lacks to have run its rare code.
 func (r *Run) primingRequests() int64 {
 	leader := loadgen.Leading(r.nodes)
-	if r.optional.Primer == nil || leader == nil {
+	if r.can.PrimingRequests == nil || leader == nil {
 		return 0
 	}
-	return r.optional.Primer.PrimingRequests(r.knobs.MeanSize()) - int64(leader.Count)
+	return r.can.PrimingRequests(r.knobs.MeanSize()) - int64(leader.Count)
 }
 
 // warmUpRound applies a load that is not recorded, and returns how many requests were answered.

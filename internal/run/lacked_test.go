@@ -1,11 +1,11 @@
 package run
 
 import (
+	"context"
 	"encoding/json"
 	"strings"
 	"testing"
 
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/run/placement"
@@ -13,27 +13,25 @@ import (
 	"raftrig/record"
 )
 
-type complete struct {
-	loadgen.Inspector
-	signals.Source
-}
-
 func TestRunRecordsWhatItLacked(t *testing.T) {
 	const faults = "-mode=open -rate=100 -faults=@/dev/null"
+	var none, complete loadgen.Capabilities
+	complete.Safety.Inspector = struct{ loadgen.Inspector }{}
+	complete.Observation.Observe = func(context.Context) ([]signals.Sample, []string) { return nil, nil }
 	for _, c := range []struct {
-		args   string
-		system any
-		node   loadgen.NodeStatus
-		want   string
+		args string
+		can  loadgen.Capabilities
+		node loadgen.NodeStatus
+		want string
 	}{
-		{"", complete{}, loadgen.NodeStatus{Digest: "d"}, "[]"},
-		{"", nil, loadgen.NodeStatus{Digest: "d"}, `["Inspector","Source"]`},
-		{"", complete{}, loadgen.NodeStatus{}, `["Hasher"]`},
-		{"-history=0 -observe=false", nil, loadgen.NodeStatus{}, "[]"},
-		{faults, complete{}, loadgen.NodeStatus{Digest: "d"}, `["Pinner"]`},
-		{faults + " -untimed", nil, loadgen.NodeStatus{Digest: "d"}, `["Inspector","Pinner"]`}, // it observes no Source
-		{"-workload=kubernetes", complete{}, loadgen.NodeStatus{Digest: "d"}, `["Auditor"]`},
-		{"-foreign", complete{}, loadgen.NodeStatus{Foreign: true}, `["Hasher","Pinger","Reserver"]`},
+		{"", complete, loadgen.NodeStatus{Digest: "d"}, "[]"},
+		{"", none, loadgen.NodeStatus{Digest: "d"}, `["Inspector","Source"]`},
+		{"", complete, loadgen.NodeStatus{}, `["Hasher"]`},
+		{"-history=0 -observe=false", none, loadgen.NodeStatus{}, "[]"},
+		{faults, complete, loadgen.NodeStatus{Digest: "d"}, `["Pinner"]`},
+		{faults + " -untimed", none, loadgen.NodeStatus{Digest: "d"}, `["Inspector","Pinner"]`}, // it observes no Source
+		{"-workload=kubernetes", complete, loadgen.NodeStatus{Digest: "d"}, `["Auditor"]`},
+		{"-foreign", complete, loadgen.NodeStatus{Foreign: true}, `["Hasher","Pinger","Reserver"]`},
 	} {
 		p := knobs.AnyProduct
 		p.Workloads = []string{"kubernetes"}
@@ -41,7 +39,7 @@ func TestRunRecordsWhatItLacked(t *testing.T) {
 		if err := r.knobs.Resolve(); err != nil {
 			t.Fatal(err)
 		}
-		r.optional, r.nodes, r.placement = optional.Of(c.system), []loadgen.NodeStatus{c.node, c.node}, new(placement.Placement)
+		r.can, r.nodes, r.placement = c.can, []loadgen.NodeStatus{c.node, c.node}, new(placement.Placement)
 		if text, _ := json.Marshal(r.assemble(new(loadgen.Result))); !strings.Contains(string(text), `"lacked":`+c.want) {
 			t.Errorf("%+v: %q", c, r.lacked())
 		}

@@ -9,7 +9,7 @@ import (
 
 // setUpLane prepares the calling thread for a lane.
 func (r *Run) setUpLane(lane int) error {
-	if s := r.optional.ThreadAgnostic; s != nil && s.AnyThread() {
+	if r.can.AnyThread {
 		lanethread.AllowMoves()
 	}
 	return r.placement.SetUpLane(lane)

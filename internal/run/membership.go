@@ -4,13 +4,12 @@ import (
 	"context"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/membership"
 	"raftrig/record"
 )
 
 // checkMembership refuses nodes that are not one cluster.
 func (r *Run) checkMembership(ctx context.Context) error {
-	report, err := membership.Check(ctx, r.cluster.Ask, r.optional.Prober, r.nodes, cluster.ChangeTimeout)
+	report, err := r.cluster.CheckMembership(ctx, r.nodes, cluster.ChangeTimeout)
 	if err == nil {
 		r.membershipNote, err = report.Verdict(r.knobs.Degraded)
 	}

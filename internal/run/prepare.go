@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/host/cpuidle"
 	"raftrig/internal/host/hostlock"
 	"raftrig/internal/host/started"
@@ -113,7 +112,7 @@ func (r *Run) connect(ctx context.Context) (err error) {
 	if r.cluster, err = r.target.Open(ctx); err != nil {
 		return err
 	}
-	r.optional = optional.Of(r.cluster.System)
+	r.can = loadgen.CapabilitiesOf(r.cluster.System)
 	r.onClose(func() {
 		// Only a workload, or a run on an existing cluster, leaves something behind if that fails.
 		if err := r.cluster.System.Close(); err != nil && (r.knobs.Workload != "" || r.knobs.Foreign) {
@@ -124,14 +123,14 @@ func (r *Run) connect(ctx context.Context) (err error) {
 }
 
 func (r *Run) testClient(ctx context.Context) error {
-	if r.optional.SelfTester == nil {
+	if r.can.Safety.SelfTest == nil {
 		return nil
 	}
 	config := r.knobs.Config
 	if r.wantsProbe() {
 		config.Conns += safety.ProbeConns
 	}
-	return r.optional.SelfTester.SelfTest(ctx, config)
+	return r.can.Safety.SelfTest(ctx, config)
 }
 
 // reserveStorage checks the run against the cluster's storage, if the product can.
@@ -141,12 +140,12 @@ func (r *Run) reserveStorage(ctx context.Context) error {
 }
 
 func (r *Run) reserve(ctx context.Context, note func(string)) error {
-	if r.optional.Reserver == nil {
+	if r.can.Storage.Reserver == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, target.AdminTimeout)
 	defer cancel()
-	estimate, err := r.optional.Reserver.Reserve(ctx, r.knobs.Config)
+	estimate, err := r.can.Storage.Reserver.Reserve(ctx, r.knobs.Config)
 	if estimate != "" {
 		note(estimate)
 	}
@@ -208,7 +207,7 @@ func (r *Run) noteTrafficCost() {
 // numberWrites chooses the numbers that identify the run's writes, and whether to keep a history.
 func (r *Run) numberWrites(context.Context) error {
 	r.knobs.First = firstWrite(r.base.Started)
-	if r.optional.Inspector == nil && r.knobs.Reads == 0 && len(safety.Levels(r.target.Product)) == 0 {
+	if r.can.Safety.Inspector == nil && r.knobs.Reads == 0 && len(safety.Levels(r.target.Product)) == 0 {
 		r.knobs.History = loadgen.NoHistory // there is nothing to compare it with
 	}
 	return nil

@@ -26,11 +26,11 @@ import (
 	"time"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/fault"
 	"raftrig/internal/fault/faultrun"
 	"raftrig/internal/fault/groupprobe"
 	"raftrig/internal/option/knobs"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/run/metrics"
 	"raftrig/internal/run/placement"
 	"raftrig/internal/run/safety"
@@ -78,7 +78,7 @@ type Run struct {
 	// Set by Prepare.
 	hosts     []string // of all nodes, spares included
 	cluster   *cluster.Cluster
-	optional  optional.Interfaces
+	can       loadgen.Capabilities
 	nodes     []loadgen.NodeStatus // the members' status before the load
 	nodeHosts *fault.Fleet         // reads the nodes' hosts; nil if they are this one
 	script    *script              // nil without -faults
@@ -106,7 +106,7 @@ type Run struct {
 	window     window
 	output     *output
 	metrics    *metrics.Server // nil without -metrics
-	audit      optional.Audit  // nil if the product has none for this run
+	audit      proof.Audit     // nil if the product has none for this run
 	polls      *polls
 	probe      *safety.Probe     // nil if the run has none
 	groupProbe *groupprobe.Probe // nil unless a fault run has several Raft groups

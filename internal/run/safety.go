@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/run/safety"
 	"raftrig/loadgen"
@@ -23,11 +22,11 @@ func (r *Run) startAudit(context.Context) (_ observer, err error) {
 	if k.History == loadgen.NoHistory {
 		return observer{}, nil
 	}
-	if archiver := r.optional.Archiver; archiver != nil {
-		archiver.ArchiveWrites(k.First + 1)
+	if archive := r.can.Safety.ArchiveWrites; archive != nil {
+		archive(k.First + 1)
 	}
-	if auditor := r.optional.Auditor; auditor != nil {
-		r.audit, err = auditor.Audit(k.Config, k.Faults != "")
+	if audit := r.can.Safety.Audit; audit != nil {
+		r.audit, err = audit(k.Config, k.Faults != "")
 	}
 	if err != nil || r.audit == nil {
 		return observer{}, err
@@ -42,7 +41,7 @@ func (r *Run) wantsProbe() bool {
 }
 
 // keyless reports whether the writes ignore the keys of their operations.
-func (r *Run) keyless() bool { return r.target.Product.Keyless || r.optional.KeyIgnorer != nil }
+func (r *Run) keyless() bool { return r.target.Product.Keyless || r.can.IgnoresKeys }
 
 func (r *Run) startProbe(context.Context) (_ observer, err error) {
 	if !r.wantsProbe() {
@@ -52,7 +51,7 @@ func (r *Run) startProbe(context.Context) (_ observer, err error) {
 		return observer{}, err
 	}
 	r.onClose(r.probe.Close)
-	if r.optional.Inspector == nil && !r.knobs.Foreign { // an existing cluster gets as few keys as possible
+	if r.can.Safety.Inspector == nil && !r.knobs.Foreign { // an existing cluster gets as few keys as possible
 		err = r.probe.AddMarkers(r.cluster.System, r.knobs.Config, safety.Levels(r.target.Product)[0])
 	}
 	return observer{begin: func(origin time.Time) {
@@ -79,7 +78,7 @@ func (r *Run) finishHistory(context.Context, *record.Run) {
 // checkSafety compares what the run was told with what the nodes hold. An interrupted run is
 // checked too; a further interrupt ends the check.
 func (r *Run) checkSafety(ctx context.Context, run *record.Run) {
-	var watches, leases optional.Audited
+	var watches, leases proof.Audited
 	if r.audit != nil {
 		watches, leases = r.audit.Finish()
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/fault"
 	"raftrig/internal/fault/faultrun"
 	"raftrig/internal/host/cputime"
@@ -142,13 +141,13 @@ func checkSteps(steps fault.Script, rate int64, product string, sys loadgen.Syst
 	if cluster.Grouped(nodes) && (steps.ChangesMembers() || steps.Has(fault.Transfer) && !steps.IsDefault()) {
 		return loadgen.Usagef("FAULTS: with RAFT_GROUPS, a script cannot change the members or transfer the leadership: remove those steps")
 	}
-	has := optional.Of(sys)
+	has := loadgen.CapabilitiesOf(sys).Membership
 	if steps.ChangesMembers() && (has.Reconfigurer == nil || len(leader.Voters) == 0) {
 		return loadgen.Usagef("FAULTS: %s cannot change its members: remove the add, remove and replace steps", product)
 	}
-	if l := has.VoterLimiter; l != nil && steps.Growth() > 0 && len(nodes)+steps.Growth() > l.MaxVoters() {
+	if has.MaxVoters > 0 && steps.Growth() > 0 && len(nodes)+steps.Growth() > has.MaxVoters {
 		return loadgen.Usagef("FAULTS: %s supports at most %d voters, and the script requires %d: remove a node before adding one, or lower CLUSTER",
-			product, l.MaxVoters(), len(nodes)+steps.Growth())
+			product, has.MaxVoters, len(nodes)+steps.Growth())
 	}
 	for _, step := range steps {
 		if !faultrun.Supports(sys, step.Fault.Kind) {

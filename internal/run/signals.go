@@ -29,7 +29,7 @@ func Surveying(ctx context.Context) context.Context { return context.WithValue(c
 func (r *Run) observeSignals(ctx context.Context) (observer, error) {
 	o := new(observation)
 	if ctx.Value(surveyKey{}) != nil {
-		o.surveyAgain = observe.Survey(ctx, r.optional.Surveyor)
+		o.surveyAgain = observe.Survey(ctx, r.can.Observation.Survey)
 	}
 	if r.signals = o; r.knobs.Observe {
 		if !r.target.IsExisting(r.nodes) && !r.target.OnFleet() {
@@ -50,7 +50,7 @@ func (r *Run) sources(stalls *observe.Stalls) (all []signals.Source) {
 	switch c := (observe.Cluster{Hosts: r.hosts, Nodes: r.nodes}); {
 	case r.target.IsExisting(r.nodes):
 		all = append(all, observe.Client(c))
-		if p := r.optional.Pinger; p != nil {
+		if p := r.can.Observation.Ping; p != nil {
 			all = append(all, observe.Replies(p, cluster.Numbers(r.nodes)))
 		}
 	case r.target.OnFleet():
@@ -60,10 +60,10 @@ func (r *Run) sources(stalls *observe.Stalls) (all []signals.Source) {
 	default:
 		all = append(r.emulation.sources(), observe.Local(r.product, c, stalls))
 	}
-	if r.optional.Source != nil {
+	if r.can.Observation.Observe != nil {
 		all = append(all, observe.Members(r.productSource(), r.target.Roster.Has))
 	}
-	if r.optional.StatusObserver == nil && !cluster.Grouped(r.nodes) { // several groups have no common leader or index
+	if !r.can.Observation.ObservesStatus && !cluster.Grouped(r.nodes) { // several groups have no common leader or index
 		all = append(all, observe.Members(r.statusSource(), r.target.Roster.Has))
 	}
 	return all
@@ -80,13 +80,13 @@ func (r *Run) statusSource() signals.Source {
 // productSource reports the servers' own metrics. Its readings replace the polls, if those would
 // report nothing more.
 func (r *Run) productSource() signals.Source {
-	has := r.optional
-	if r.polls == nil || r.polls.long || has.Poller == nil || has.StatusObserver == nil {
-		return has.Source
+	has := r.can.Observation
+	if r.polls == nil || r.polls.long || has.Poller == nil || !has.ObservesStatus {
+		return observe.Func(has.Observe)
 	}
 	return observe.Func(func(ctx context.Context) ([]signals.Sample, []string) {
 		deliver := r.polls.poller.Substitute(ctx)
-		samples, missing := has.Source.Observe(ctx)
+		samples, missing := has.Observe(ctx)
 		if deliver != nil {
 			deliver(observe.AsPoll(samples))
 		}

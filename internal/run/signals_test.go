@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/run/observe"
 	"raftrig/loadgen"
@@ -42,7 +41,7 @@ func (r reporting) Observe(ctx context.Context) ([]signals.Sample, []string) {
 // observeTenSeconds runs in virtual time.
 func observeTenSeconds(t *testing.T, sys loadgen.System) *record.Run {
 	r := parsed(t, loadgen.Product{}, []string{"-machines", "[]"})
-	r.cluster, r.optional, r.nodes = &cluster.Cluster{System: sys}, optional.Of(sys), sys.Status(t.Context())
+	r.cluster, r.can, r.nodes = &cluster.Cluster{System: sys}, loadgen.CapabilitiesOf(sys), sys.Status(t.Context())
 	run := &record.Run{Started: time.Now(), MeasuredS: 10, Cluster: r.target.Reported(r.nodes), Measured: record.Counters{Offered: 10_000, OK: 10_000}}
 	r.polls = newPolls(sys, r.nodes, 10*time.Second, true, nil)
 	time.Sleep(300 * time.Millisecond)

@@ -27,7 +27,7 @@ func (r *Run) checkLogSpace(context.Context) error {
 
 // logSpace returns a check of a number of requests against what is free in /dev/shm now.
 func (r *Run) logSpace() func(requests float64) error {
-	grower := r.optional.LogGrower
+	grower := r.can.Storage.LogGrower
 	if grower == nil || r.target.Reported(r.nodes).Durable != record.Memory {
 		return func(float64) error { return nil }
 	}

@@ -62,7 +62,7 @@ func (r *Run) watchSpace(ctx context.Context, stop func()) spaceWatch {
 	var w spaceWatch
 	w.ctx, w.cancel = context.WithCancelCause(ctx)
 	checked := r.knobs.Mode == loadgen.Open && r.target.Reported(r.nodes).Durable == record.Memory
-	if r.optional.LogGrower == nil || checked || r.target.Endpoints != "" || r.script.allSteps().Has(fault.FillDisk) {
+	if r.can.Storage.LogGrower == nil || checked || r.target.Endpoints != "" || r.script.allSteps().Has(fault.FillDisk) {
 		return w
 	}
 	read := r.logRooms(w.ctx)

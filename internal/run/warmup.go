@@ -121,7 +121,7 @@ func (r *Run) readServers(ctx context.Context) warmup.Servers {
 // roomToSettle returns warmup.Watch.Room.
 func (r *Run) roomToSettle() func(answered int64, in time.Duration) bool {
 	k := r.knobs
-	if r.settling.spare == 0 || r.optional.LogGrower == nil {
+	if r.settling.spare == 0 || r.can.Storage.LogGrower == nil {
 		return func(int64, time.Duration) bool { return true }
 	}
 	fits := r.logSpace()

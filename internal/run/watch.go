@@ -55,9 +55,9 @@ func (r *Run) watch(ctx context.Context, window time.Duration) (_ *record.Run, r
 		return nil, false, err
 	}
 	r.nodes = r.cluster.Ask(ctx)
-	silent, surveyor := undiscovered || r.isSilent(ctx), r.optional.Surveyor
+	silent, survey := undiscovered || r.isSilent(ctx), r.can.Observation.Survey
 	if silent {
-		window, surveyor = min(window, silentWindow), nil
+		window, survey = min(window, silentWindow), nil
 	} else if err := r.requireAnyAnswer(); err != nil {
 		return nil, false, err
 	}
@@ -65,7 +65,7 @@ func (r *Run) watch(ctx context.Context, window time.Duration) (_ *record.Run, r
 	if err != nil {
 		return nil, false, err
 	}
-	surveyAgain := observe.Survey(ctx, surveyor)
+	surveyAgain := observe.Survey(ctx, survey)
 	run.Started = time.Now()
 	watch := observe.Start(ctx, r.sources(nil)...)
 	run.MeasuredS = r.countDown(ctx, window).Seconds()

@@ -59,7 +59,7 @@ func (r *Run) writeBeside(files *Files, run *record.Run) error {
 	err := writeFile(base+".bench", func(w io.Writer) error { return record.WriteBench(w, run) })
 	h, v, evidence := r.result.History, r.violation(run), r.output.evidence
 	if v != nil {
-		transcript := safety.Transcript{Run: run, History: h, Config: r.knobs.Config, Levels: safety.Levels(r.target.Product), Has: r.optional}
+		transcript := safety.Transcript{Run: run, History: h, Config: r.knobs.Config, Levels: safety.Levels(r.target.Product), Has: r.can.Safety}
 		evidence = strings.TrimSuffix(transcript.Text(v)+"\n"+evidence, "\n")
 	}
 	if evidence != "" {

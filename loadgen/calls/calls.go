@@ -132,7 +132,12 @@ func New(w loadgen.Wiring, dial func(ctx context.Context) (Call, error)) (*Clien
 	return c, nil
 }
 
-// Library implements loadgen.Library.
+// Capabilities returns what to pass to [loadgen.DeclareClient].
+func (c *Client) Capabilities() loadgen.ClientCapabilities {
+	return loadgen.ClientCapabilities{Library: true}
+}
+
+// Library implements loadgen.Library, for a Dial that returns the client without a declaration.
 func (c *Client) Library() {}
 
 // Ready implements loadgen.Client. The library finds the leader by itself.

@@ -84,6 +84,11 @@ func PerNode(w loadgen.Wiring, status func(context.Context) []loadgen.NodeStatus
 	return c, nil
 }
 
+// Capabilities returns what to pass to [loadgen.DeclareClient].
+func (c *NodeClient) Capabilities() loadgen.ClientCapabilities {
+	return loadgen.ClientCapabilities{Library: true, Pinner: c, GroupRouter: c}
+}
+
 // Pin implements loadgen.Pinner.
 func (c *NodeClient) Pin(node int) {
 	c.start.Do(func() { c.route(0).target.Store(&target{node: node, ctx: c.ctx}) })

@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/membership"
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/text/listing"
 	"raftrig/loadgen"
@@ -135,7 +133,7 @@ func (c *command) checkMembership(ctx context.Context, cl *cluster.Cluster, limi
 	if c.target.IsExisting(nodes) {
 		return nil
 	}
-	report, err := membership.Check(ctx, cl.Ask, optional.Of(cl.System).Prober, nodes, limit)
+	report, err := cl.CheckMembership(ctx, nodes, limit)
 	if err != nil {
 		return err
 	}

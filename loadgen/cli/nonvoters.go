@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/fault"
 	"raftrig/internal/fault/faultrun"
 	"raftrig/loadgen"
@@ -46,7 +45,7 @@ func (c *command) addNonVoters(ctx context.Context, args []string) error {
 }
 
 func (c *command) addNonVoter(ctx context.Context, cl *cluster.Cluster, fleet *fault.Fleet, node int) error {
-	members := optional.Of(cl.System).Reconfigurer
+	members := loadgen.CapabilitiesOf(cl.System).Membership.Reconfigurer
 	if members == nil {
 		return errors.ErrUnsupported
 	}

@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"time"
 
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/emulation/emulator"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/results/signals"
 	"raftrig/loadgen"
 	"raftrig/record/requests"
@@ -178,14 +178,14 @@ func (t *traced) Values(context.Context, int, []uint64) ([]uint64, uint64, error
 	return nil, 0, errors.ErrUnsupported
 }
 
-func (t *traced) Audit(loadgen.Config, bool) (optional.Audit, error) {
+func (t *traced) Audit(loadgen.Config, bool) (proof.Audit, error) {
 	t.event("audit")
 	return t, nil
 }
 
 func (t *traced) Start(time.Time) { t.event("audit starts") }
 
-func (t *traced) Finish() (watches, leases optional.Audited) {
+func (t *traced) Finish() (watches, leases proof.Audited) {
 	t.event("audit finishes")
 	return watches, leases
 }

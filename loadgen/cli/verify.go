@@ -48,7 +48,7 @@ func (c *command) verify(ctx context.Context, args []string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if h != nil && h.Keys == 0 && !c.product.Keyless { // an optional.KeyIgnorer wrote it, so only counts can be compared
+	if h != nil && h.Keys == 0 && !c.product.Keyless { // a system with IgnoresKeys wrote it, so only counts can be compared
 		h = nil
 	}
 	options := safety.Options{Inspect: *inspect, Levels: safety.Levels(c.product), Thorough: true}

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/optional"
+	"raftrig/loadgen"
 	"raftrig/record"
 )
 
@@ -21,11 +21,11 @@ func FirstElection(t *testing.T, p Product) {
 	const first = 2
 	data := t.TempDir()
 	c := New(t, p, append(p.Durable(t, record.Written, filepath.Join(data, "{id}")), "--election-timeout", "60s")...)
-	campaigner := optional.Of(c.Sys).Campaigner
+	campaign := loadgen.CapabilitiesOf(c.Sys).Leadership.Campaign
 	mustRefuse := func(when string) {
 		t.Helper()
 		for id := 1; id <= Nodes; id++ {
-			if campaigner.Campaign(t.Context(), id) == nil {
+			if campaign(t.Context(), id) == nil {
 				t.Errorf("node %d has campaigned %s", id, when)
 			}
 		}

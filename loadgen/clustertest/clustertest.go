@@ -253,7 +253,7 @@ func newCluster(tb testing.TB, p Product, spares int, args []string) *Cluster {
 		client.Flags(flags)
 	}
 	flags.Parse(p.Flags)
-	sys, err := client.Open(context.Background(), c.Hosts)
+	sys, err := client.Connect(context.Background(), c.Hosts)
 	c.Must(err)
 	tb.Cleanup(func() { sys.Close() })
 	c.Sys = sys

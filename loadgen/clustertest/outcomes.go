@@ -22,7 +22,7 @@ func Outcomes(t *testing.T, c *Cluster, stalled func(*clienttest.Rig) bool) {
 	const slots = 50
 	r := clienttest.NewRig(t, loadgen.Wiring{Slots: slots, Size: smallSize}, func(w loadgen.Wiring) (*follow.Client, error) {
 		client, err := c.Sys.Dial(w)
-		return client.(*follow.Client), err
+		return loadgen.Underlying(client).(*follow.Client), err
 	})
 	var ends [3]requests.Set
 	r.OnEnd = func(op loadgen.Operation, how loadgen.Outcome) { ends[how].Add(op.Number) }
@@ -83,7 +83,7 @@ func Outcomes(t *testing.T, c *Cluster, stalled func(*clienttest.Rig) bool) {
 		t.Error("the end of every write is known")
 	}
 	for node := 1; node <= Nodes; node++ {
-		has, twice, err := c.Sys.(loadgen.Inspector).Writes(t.Context(), node, 1, math.MaxInt64)
+		has, twice, err := loadgen.CapabilitiesOf(c.Sys).Safety.Inspector.Writes(t.Context(), node, 1, math.MaxInt64)
 		if err != nil || twice > 0 {
 			t.Fatalf("node %d: %d twice, %v", node, twice, err)
 		}

@@ -21,7 +21,7 @@ func testReplaceLeader(t *testing.T, p Product) {
 		args = append(slices.Clone(args), "--voters", "{voters}")
 	}
 	c := newCluster(t, p, 1, args)
-	if _, can := c.Sys.(loadgen.Reconfigurer); !can {
+	if loadgen.CapabilitiesOf(c.Sys).Membership.Reconfigurer == nil {
 		t.Skip("the members are static")
 	}
 	c.product.Flags = slices.Concat(p.Flags, []string{"-members", "1,2,3", "-spares", "4"})
@@ -36,7 +36,7 @@ func testReplaceLeader(t *testing.T, p Product) {
 	if m == nil || m.RedundantS == nil || m.Added != 4 || m.ReceivedBytes == 0 || proof.Violated(r) || r.Cluster.Unscripted != nil {
 		t.Fatalf("%+v: %s", m, stdout)
 	}
-	if _, lists := c.Sys.(loadgen.Inspector); lists && !strings.HasPrefix(r.Proof.Writes.Text, "3 of 3 nodes") {
+	if loadgen.CapabilitiesOf(c.Sys).Safety.Inspector != nil && !strings.HasPrefix(r.Proof.Writes.Text, "3 of 3 nodes") {
 		t.Errorf("the safety check missed a member: %s", stdout)
 	}
 	if p := r.Proof.Members; p.Result != record.Passed && !p.Inapplicable {

@@ -133,7 +133,7 @@ func (p *PendingRun) End() (r *record.Run, path, stdout string) {
 // confirms reports whether the safety check has confirmed a run's writes as far as the product
 // allows: on the nodes if they can list them, and otherwise by the reads.
 func (c *Cluster) confirms(r *record.Run) bool {
-	_, lists := c.Sys.(loadgen.Inspector)
+	lists := loadgen.CapabilitiesOf(c.Sys).Safety.Inspector != nil
 	checks := proof.Safety(r)
 	return checks.Corroborated() && (!lists || checks.Get(proof.Writes).Result == check.Passed)
 }
@@ -239,7 +239,7 @@ func testRunAndVerify(t *testing.T, p Product) {
 		if r.Cluster.Durable != record.Memory || r.Cluster.Nodes[0].Version == "" {
 			t.Errorf("%v: %+v: %s", args, r.Cluster, stdout)
 		}
-		if _, tells := c.Sys.(loadgen.Inspector); tells && !c.confirms(r) {
+		if loadgen.CapabilitiesOf(c.Sys).Safety.Inspector != nil && !c.confirms(r) {
 			t.Errorf("%v: %+v", args, r.Proof)
 		}
 	}

@@ -110,7 +110,7 @@ func soak(t *testing.T, p Product, snapshots []string) {
 	var reads []string
 	if p.readsLinearizably() {
 		reads = []string{"-keys", "50", "-reads", "0.5", "-consistency", "linearizable"}
-	} else if _, lists := c.Sys.(loadgen.Inspector); !lists {
+	} else if loadgen.CapabilitiesOf(c.Sys).Safety.Inspector == nil {
 		t.Skip("the product neither has linearizable reads nor lists its writes")
 	}
 	c.makesFaults()

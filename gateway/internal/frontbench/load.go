@@ -56,7 +56,7 @@ func (s *server) load(ctx context.Context, conns int, window time.Duration) (sam
 
 func (s *server) dial(ctx context.Context, w loadgen.Wiring) (loadgen.Client, error) {
 	if s.echo {
-		return follow.New(w, []netip.AddrPort{s.addr}, new(echoProtocol), follow.Options{Request: echoBytes})
+		return follow.Dial(w, []netip.AddrPort{s.addr}, new(echoProtocol), follow.Options{Request: echoBytes})
 	}
 	sys, err := gateway.CommonProduct(s.name, int(s.addr.Port())).Open(ctx, []string{host})
 	if err != nil {

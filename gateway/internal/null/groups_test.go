@@ -152,7 +152,7 @@ func TestIdleGroupsMemory(t *testing.T) {
 		if err != nil {
 			return nil, err
 		}
-		return c.(clienttest.Client), nil
+		return loadgen.Underlying(c).(clienttest.Client), nil
 	})
 	defer rig.Close()
 	rig.Ready()

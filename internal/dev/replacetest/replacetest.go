@@ -46,7 +46,7 @@ func Leader(t *testing.T, c *clustertest.Cluster, product loadgen.Product, prelo
 			c.Eventually(fmt.Sprintf("change %d of node %d", what, node), func() error {
 				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 				defer cancel()
-				return sys.(loadgen.Reconfigurer).ChangeMembers(ctx, what, node)
+				return loadgen.CapabilitiesOf(sys).Membership.Reconfigurer.ChangeMembers(ctx, what, node)
 			})
 			if leader := c.Leading(); !slices.Equal(leader.Voters, voters) {
 				t.Fatalf("after change %d of node %d the voters are %v, not %v", what, node, leader.Voters, voters)

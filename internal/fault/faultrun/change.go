@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/fault"
 	"raftrig/internal/system/wait"
 	"raftrig/loadgen"
@@ -132,7 +131,7 @@ func (r *Run) returned(node int) bool {
 
 // plan resolves the step's nodes, and refuses it if the cluster would have no quorum.
 func (c *change) plan(ctx context.Context, step fault.Step, patience time.Duration) error {
-	if optional.Of(c.System).Reconfigurer == nil {
+	if loadgen.CapabilitiesOf(c.System).Membership.Reconfigurer == nil {
 		return errors.New("the cluster's members cannot be changed")
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
@@ -162,8 +161,8 @@ func (c *change) plan(ctx context.Context, step fault.Step, patience time.Durati
 	} else if f.Kind.Adds() {
 		c.Added = spares[0]
 	}
-	if l := optional.Of(c.System).VoterLimiter; l != nil && c.Added > 0 && len(c.Roster.Voters()) >= l.MaxVoters() {
-		return fmt.Errorf("the cluster still has %d voters, which is the product's limit", l.MaxVoters())
+	if limit := loadgen.CapabilitiesOf(c.System).Membership.MaxVoters; limit > 0 && c.Added > 0 && len(c.Roster.Voters()) >= limit {
+		return fmt.Errorf("the cluster still has %d voters, which is the product's limit", limit)
 	}
 	return fault.KeepsQuorum(c.Roster.Voters(), down, c.Added, f.Nodes)
 }
@@ -360,7 +359,7 @@ func (c *change) held(node, leader int) bool {
 
 func (c *change) setMember(node int, member bool) {
 	c.Roster.set(node, member)
-	if s := optional.Of(c.System).MemberSetter; s != nil {
+	if s := loadgen.CapabilitiesOf(c.System).Membership.MemberSetter; s != nil {
 		s.SetMembers(c.Roster.Members())
 	}
 }
@@ -384,7 +383,7 @@ func (c *change) request(ctx context.Context, what loadgen.Change, node int) err
 	}
 	for c.waitsFor = lacks; ; next = timeout {
 		attempt, cancel := context.WithTimeout(ctx, next)
-		err := optional.Of(c.System).Reconfigurer.ChangeMembers(attempt, what, node)
+		err := loadgen.CapabilitiesOf(c.System).Membership.Reconfigurer.ChangeMembers(attempt, what, node)
 		cancel()
 		if err == nil || errors.Is(err, errors.ErrUnsupported) {
 			return err

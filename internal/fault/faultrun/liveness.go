@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/fault"
 	"raftrig/internal/fault/liveness"
 	"raftrig/loadgen"
@@ -101,8 +100,8 @@ func (r *Run) evidence(run *record.Run, res *loadgen.Result) *liveness.Evidence 
 			e.Behind = append(e.Behind, n.Behind)
 		}
 	}
-	if s := optional.Of(r.System).PreVoter; s != nil {
-		e.NoPreVote = !s.PreVote()
+	if s := loadgen.CapabilitiesOf(r.System).PreVote; s != nil {
+		e.NoPreVote = !*s
 	}
 	for _, n := range run.Cluster.Nodes {
 		e.NoPreVote = e.NoPreVote || n.Settings[liveness.PreVote] == "false"
@@ -114,7 +113,7 @@ func (r *Run) evidence(run *record.Run, res *loadgen.Result) *liveness.Evidence 
 	}
 	reports := func(s service) bool { return s.electionTimeout > 0 }
 	e.AssumedTimeout = liveness.ElectionTimeout(run.Cluster.Setting(record.ElectionTimeout)) == 0 && !slices.ContainsFunc(r.service, reports)
-	e.Unmodified = optional.Of(r.System).Inspector == nil
+	e.Unmodified = loadgen.CapabilitiesOf(r.System).Safety.Inspector == nil
 	e.Writes = func(yield func(liveness.Write) bool) {
 		for _, x := range res.Endings {
 			if x.Kind() == loadgen.Write && !yield(liveness.Write{Span: liveness.Span{From: x.Due(), To: x.At()}, Acknowledged: x.OK()}) {

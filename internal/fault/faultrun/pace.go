@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/fault"
+	"raftrig/loadgen"
 	"raftrig/record"
 )
 
@@ -61,7 +61,7 @@ type refusals struct {
 }
 
 // mayRefuse reports whether that is normal, which it is not for servers that were written for raftrig's load.
-func (r *Run) mayRefuse() bool { return optional.Of(r.System).Inspector == nil }
+func (r *Run) mayRefuse() bool { return loadgen.CapabilitiesOf(r.System).Safety.Inspector == nil }
 
 func (r *refusals) add(s record.Second) {
 	if r.seconds++; s.Failed > 0 {

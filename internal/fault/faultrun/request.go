@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/fault"
 	"raftrig/internal/system/parallel"
+	"raftrig/loadgen"
 )
 
 // transferWait is how long later steps wait for a transfer in a hurried run or during a fault.
@@ -18,9 +18,9 @@ import (
 const transferWait = time.Second
 
 // Supports reports whether a product's loadgen.System has what a kind of step requires of it.
-func Supports(system any, kind fault.Kind) bool {
-	has := optional.Of(system)
-	return (kind != fault.Compact || has.Compacter != nil) && (kind != fault.Defragment || has.Defragmenter != nil)
+func Supports(system loadgen.System, kind fault.Kind) bool {
+	has := loadgen.CapabilitiesOf(system).Storage
+	return (kind != fault.Compact || has.Compact != nil) && (kind != fault.Defragment || has.Defragment != nil)
 }
 
 // send carries out a step that is a request to the product.
@@ -33,13 +33,13 @@ func (r *Run) send(f fault.Fault, leader int, impatient bool) error {
 	case f.Kind == fault.Transfer && r.Probe != nil:
 		return fmt.Errorf("several groups have no single leader: %w", errors.ErrUnsupported)
 	case f.Kind == fault.Compact:
-		return optional.Of(r.System).Compacter.Compact(ctx)
+		return loadgen.CapabilitiesOf(r.System).Storage.Compact(ctx)
 	case f.Kind == fault.Transfer && f.Nodes[0] == leader:
 		return fmt.Errorf("node %d was already the leader", leader)
 	case f.Kind == fault.Transfer:
 		return r.transfer(ctx, leader, f.Nodes[0], impatient)
 	}
-	errs := parallel.Map(f.Nodes, func(id int) error { return optional.Of(r.System).Defragmenter.Defragment(ctx, id) })
+	errs := parallel.Map(f.Nodes, func(id int) error { return loadgen.CapabilitiesOf(r.System).Storage.Defragment(ctx, id) })
 	return cmp.Or(errs...)
 }
 
@@ -50,7 +50,7 @@ type abandoned struct{ error }
 // tells a refusal from a failed attempt, but a refusal comes at once, whereas an attempt lasts an
 // election timeout or two.
 func (r *Run) transfer(ctx context.Context, leader, to int, impatient bool) error {
-	direct, limit := optional.Of(r.System).Transferrer, r.making()
+	direct, limit := loadgen.CapabilitiesOf(r.System).Leadership.RequestTransfer, r.making()
 	if leader == 0 {
 		direct = nil
 	}
@@ -65,8 +65,8 @@ func (r *Run) transfer(ctx context.Context, leader, to int, impatient bool) erro
 		return r.System.TransferLeader(ctx, to)
 	}
 	asked := r.now()
-	err := direct.RequestTransfer(ctx, leader, to)
-	if err == nil || r.now()-asked <= r.Phase/2 || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, optional.ErrNotSent) {
+	err := direct(ctx, leader, to)
+	if err == nil || r.now()-asked <= r.Phase/2 || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, loadgen.ErrNotSent) {
 		return err
 	}
 	return abandoned{err}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"raftrig/internal/cluster/optional"
+	"raftrig/loadgen"
 )
 
 // clinging is a cluster whose transfers fail after a time.
@@ -26,7 +26,7 @@ func TestAbandonedTransferIsMade(t *testing.T) {
 	for c, made := range map[clinging]bool{
 		{after: time.Second, err: errors.New("timeout")}:          true,
 		{after: time.Millisecond, err: errors.New("in progress")}: false,
-		{after: time.Second, err: optional.ErrNotSent}:            false,
+		{after: time.Second, err: loadgen.ErrNotSent}:             false,
 		{after: time.Second, err: errors.ErrUnsupported}:          false,
 	} {
 		_, all, _ := carry(t, "1s kill follower for 5s; 2s transfer", func(o *Options, _ func()) {

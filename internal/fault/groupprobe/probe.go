@@ -110,7 +110,12 @@ func New(sys loadgen.System, c loadgen.Config) (_ *Probe, err error) {
 	if p.client, err = sys.Dial(w); err != nil {
 		return nil, fmt.Errorf("probe of the groups: %w", err)
 	}
-	p.router, _ = p.client.(loadgen.GroupRouter)
+	can, err := loadgen.ClientCapabilitiesOf(p.client)
+	if err != nil {
+		_ = p.client.Close()
+		return nil, err
+	}
+	p.router = can.GroupRouter
 	for began := time.Now(); !p.client.Ready(); p.client.Wait(w.Clock.Now() + int64(tick)) {
 		if time.Since(began) > cluster.ChangeTimeout {
 			_ = p.client.Close()

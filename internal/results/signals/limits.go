@@ -2,13 +2,11 @@ package signals
 
 import "context"
 
-// Surveyor is a system with more parts, such as streams and consumers, than can be read every
-// second. A diagnosis reads them before its window opens and after it has closed.
-type Surveyor interface {
-	// Survey reads every part until ctx ends. The function that it returns does so again, and
-	// returns both readings of the troubled and the fullest parts, and what it could not read.
-	Survey(ctx context.Context) func(context.Context) (first, last []Sample, missing []string)
-}
+// Survey reads, until ctx ends, a system with more parts than can be read every second, such as
+// streams and consumers. A diagnosis calls it before its window opens, and the function that it
+// returns after the window has closed. That function reads the parts again, and returns both
+// readings of the troubled and the fullest ones, and what it could not read.
+type Survey = func(ctx context.Context) func(context.Context) (first, last []Sample, missing []string)
 
 // The signals of a survey. Of names a part, with each name that a user chose in double quotes,
 // such as `consumer "A" of stream "B"`. A part that is not mentioned showed no trouble.

@@ -22,7 +22,7 @@ type Sample struct {
 	New bool
 }
 
-// Source is read about once per second, by one goroutine. A loadgen.System may implement it.
+// Source is read about once per second, by one goroutine.
 type Source interface {
 	// Observe returns what it could read before ctx ended, and one line for each thing that it
 	// could not. It changes nothing in the cluster.

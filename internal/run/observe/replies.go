@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/results/signals"
 )
 
@@ -23,12 +22,12 @@ const (
 
 // Replies reports the longest and the median reply time of several requests per second. That reveals
 // the pauses of nodes whose processes cannot be seen. Node 0 has the observer's own share of them.
-func Replies(p optional.Pinger, nodes []int) signals.Source {
-	return &replies{pinger: p, nodes: nodes, took: map[int][]time.Duration{}}
+func Replies(send func(ctx context.Context, node int) time.Duration, nodes []int) signals.Source {
+	return &replies{send: send, nodes: nodes, took: map[int][]time.Duration{}}
 }
 
 type replies struct {
-	pinger  optional.Pinger
+	send    func(ctx context.Context, node int) time.Duration // one ping
 	nodes   []int
 	stop    context.CancelFunc
 	pinging sync.WaitGroup
@@ -71,7 +70,7 @@ func (r *replies) ping(ctx context.Context, node int) {
 		next = time.Now().Add(pingEvery)
 		bounded, cancel := context.WithTimeout(ctx, pingTimeout)
 		own.start(fastest)
-		took := r.pinger.Ping(bounded, node)
+		took := r.send(bounded, node)
 		delay := own.stop()
 		if cancel(); took <= 0 {
 			continue

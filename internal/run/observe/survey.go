@@ -13,14 +13,14 @@ const surveyTimeout, hurriedTimeout = 30 * time.Second, 5 * time.Second
 
 // Survey reads all parts of a system before the window opens, so that the window does not pay for
 // it. The function that it returns reads them again, and adds both readings to a record's signals.
-// Without a surveyor, neither does anything.
-func Survey(ctx context.Context, s signals.Surveyor) func(context.Context, *record.Run) {
-	if s == nil {
+// If survey is nil, neither does anything.
+func Survey(ctx context.Context, survey signals.Survey) func(context.Context, *record.Run) {
+	if survey == nil {
 		return func(context.Context, *record.Run) {}
 	}
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
-	again := s.Survey(ctx)
+	again := survey(ctx)
 	return func(ctx context.Context, run *record.Run) {
 		limit := surveyTimeout
 		if ctx.Err() != nil {

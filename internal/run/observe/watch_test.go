@@ -223,7 +223,7 @@ func (pausing) Ping(_ context.Context, node int) time.Duration {
 }
 
 func TestRepliesSeePausesBetweenReadings(t *testing.T) {
-	o := watchFor(t, 0, fourReadings, Replies(pausing{}, []int{1, 2}))
+	o := watchFor(t, 0, fourReadings, Replies(pausing{}.Ping, []int{1, 2}))
 	if a, b := find(o, signals.ReplyTime, 1, 0).Values, find(o, signals.ReplyTime, 2, 0).Values; slices.Max(a) != 0.001 || slices.Max(b) < 0.3 {
 		t.Errorf("%v, %v", a, b)
 	}
@@ -247,7 +247,7 @@ func (p *stoppingPinger) Ping(context.Context, int) time.Duration {
 
 func TestRepliesReportAStallOfTheObserver(t *testing.T) {
 	p := &stoppingPinger{done: make(chan error, 1)}
-	r := Replies(p, []int{1}).(*replies)
+	r := Replies(p.Ping, []int{1}).(*replies)
 	r.Observe(t.Context())
 	check(t, <-p.done)
 	r.close()

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/results/proof"
 	"raftrig/record"
 )
@@ -15,8 +14,8 @@ const EvidenceExtension = ".evidence.txt"
 
 // AddAudit adds the watch and lease properties to p, and returns the evidence of their violations.
 // If why is not empty, it excuses those from a time on, as in Excuse.
-func AddAudit(p *record.Proof, watches, leases optional.Audited, from time.Duration, why string) (evidence string) {
-	add := func(a optional.Audited) record.Property {
+func AddAudit(p *record.Proof, watches, leases proof.Audited, from time.Duration, why string) (evidence string) {
+	add := func(a proof.Audited) record.Property {
 		var stand, excused, guarantees []string
 		for _, v := range a.Violations {
 			text := fmt.Sprintf("%s, at %.1f s", v.Text, v.At.Seconds())

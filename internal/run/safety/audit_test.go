@@ -6,24 +6,24 @@ import (
 	"testing/synctest"
 	"time"
 
-	"raftrig/internal/cluster/optional"
+	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/requests"
 )
 
 func TestAddAudit(t *testing.T) {
-	good := optional.Audited{Property: record.Property{Result: record.Passed, Text: "fine"}}
-	bad := optional.Audited{Property: good.Property, Violations: []optional.Violation{{At: 2 * time.Second, Text: "gap", Evidence: []string{"detail"}}}}
+	good := proof.Audited{Property: record.Property{Result: record.Passed, Text: "fine"}}
+	bad := proof.Audited{Property: good.Property, Violations: []proof.Violation{{At: 2 * time.Second, Text: "gap", Evidence: []string{"detail"}}}}
 	for _, tc := range []struct {
 		before                     string
-		watches, leases            optional.Audited
+		watches, leases            proof.Audited
 		from                       time.Duration
 		why, state, text, evidence string
 	}{
-		{record.Held, optional.Audited{}, optional.Audited{}, 0, "", record.Held, "rest", ""},
-		{record.Held, good, optional.Audited{}, 0, "", record.Held, "rest; fine", ""},
-		{record.Held, optional.Audited{Property: notChecked("no event")}, good, 0, "", record.Unchecked, "rest; no event; fine", ""},
+		{record.Held, proof.Audited{}, proof.Audited{}, 0, "", record.Held, "rest", ""},
+		{record.Held, good, proof.Audited{}, 0, "", record.Held, "rest; fine", ""},
+		{record.Held, proof.Audited{Property: notChecked("no event")}, good, 0, "", record.Unchecked, "rest; no event; fine", ""},
 		{record.Held, good, bad, 0, "", record.Violated, "gap, at 2.0 s", "gap, at 2.0 s\n  detail\n"},
 		{record.Violated, bad, good, 0, "", record.Violated, "rest; gap, at 2.0 s", "gap, at 2.0 s\n  detail\n"},
 		{record.Held, bad, good, time.Second, "unsynced", record.Unchecked, "rest; unsynced: gap, at 2.0 s; fine", ""},
@@ -62,8 +62,8 @@ func TestFinalValuesAreCheckedAfterCompaction(t *testing.T) {
 
 func TestAuditNamesTheViolatedGuarantees(t *testing.T) {
 	var p record.Proof
-	watches := optional.Audited{Violations: []optional.Violation{{Guarantee: "ordered"}, {Guarantee: "start revision"}, {At: time.Minute, Guarantee: "excused"}}}
-	if AddAudit(&p, watches, optional.Audited{}, time.Second, "unsynced"); p.Watches.Code != "ordered,start revision" || p.Leases.Code != "" {
+	watches := proof.Audited{Violations: []proof.Violation{{Guarantee: "ordered"}, {Guarantee: "start revision"}, {At: time.Minute, Guarantee: "excused"}}}
+	if AddAudit(&p, watches, proof.Audited{}, time.Second, "unsynced"); p.Watches.Code != "ordered,start revision" || p.Leases.Code != "" {
 		t.Errorf("%+v", p)
 	}
 }

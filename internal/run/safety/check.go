@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/system/wait"
 	"raftrig/loadgen"
@@ -65,7 +64,7 @@ func Check(ctx context.Context, sys loadgen.System, h *history.History, run *rec
 		p := notChecked("HISTORY=0")
 		return Result{Proof: combine(p, p, p)}
 	}
-	c := &checker{optional: optional.Of(sys), h: h, run: run, inspect: o.Inspect, levels: o.Levels, began: time.Now()}
+	c := &checker{can: loadgen.CapabilitiesOf(sys), h: h, run: run, inspect: o.Inspect, levels: o.Levels, began: time.Now()}
 	c.thorough = o.Thorough || run.Script != "" || run.Knobs.History == loadgen.WholeHistory.String()
 	c.cluster = cluster.Cluster{System: sys, Members: func() []int { return o.Members }}
 	if h != nil {
@@ -75,8 +74,8 @@ func Check(ctx context.Context, sys loadgen.System, h *history.History, run *rec
 	if c.readsBack() {
 		r = c.readBack(ctx, f)
 	}
-	if tester := c.optional.SelfTester; tester != nil && h != nil && readsFailedWrite(h) {
-		if err := tester.FailedWriteRead(); err != nil {
+	if explain := c.can.Safety.FailedWriteRead; explain != nil && h != nil && readsFailedWrite(h) {
+		if err := explain(); err != nil {
 			return Result{Proof: Misconfigured(), Err: err}
 		}
 	}
@@ -143,7 +142,7 @@ func (c *checker) askNodes(ctx context.Context) (findings, Result) {
 // checker holds the inputs of one Check.
 type checker struct {
 	cluster  cluster.Cluster
-	optional optional.Interfaces
+	can      loadgen.Capabilities
 	h        *history.History
 	run      *record.Run
 	inspect  bool
@@ -264,7 +263,7 @@ func (c *checker) noHistory() string {
 	if i := slices.IndexFunc(c.run.Clients, func(c record.Client) bool { return c.Err != "" }); i >= 0 {
 		return fmt.Sprintf("client %d did not report its writes", c.run.Clients[i].Number)
 	}
-	if c.optional.Inspector == nil && len(c.levels) == 0 && c.run.Knobs.Reads == 0 {
+	if c.can.Safety.Inspector == nil && len(c.levels) == 0 && c.run.Knobs.Reads == 0 {
 		return "the run had no reads, and the nodes cannot list their writes"
 	}
 	if c.run.Knobs.Size >= probeSize { // as in verify, after HISTORY=0

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/fault"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/system/wait"
@@ -42,7 +41,7 @@ func mayDisagree(sys loadgen.System, run *record.Run) string {
 	switch {
 	case forgotten || run.Cluster.Durable == record.Memory && slices.ContainsFunc(run.Faults, restarts):
 		return "nodes lost log entries, as DURABLE=" + run.Cluster.Durable + " permits"
-	case optional.Of(sys).Inspector == nil:
+	case loadgen.CapabilitiesOf(sys).Safety.Inspector == nil:
 		return "the servers may change their voters by themselves"
 	case slices.ContainsFunc(run.Cluster.Unscripted, func(c record.MemberChange) bool { return c.AtS == 0 }):
 		return "the voters had changed before the run"

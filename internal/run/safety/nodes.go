@@ -77,7 +77,7 @@ func (c *checker) examine(ctx context.Context) (f findings, err error) {
 	if len(m.current) > 1 && !slices.ContainsFunc(m.all, func(n loadgen.NodeStatus) bool { return n.Digest != "" }) {
 		f.withoutDigest = &m
 	}
-	insp := c.optional.Inspector
+	insp := c.can.Safety.Inspector
 	if insp == nil || c.h == nil {
 		why := "the nodes cannot list their writes"
 		if insp != nil || c.h == nil && len(c.levels) > 0 {
@@ -92,7 +92,7 @@ func (c *checker) examine(ctx context.Context) (f findings, err error) {
 		c.countWrites(m, &f, strings.TrimSuffix(err.Error(), " ("+errors.ErrUnsupported.Error()+")"))
 		return f, nil
 	}
-	if hasher := c.optional.Hasher; hasher != nil && err == nil && f.replicas.Result != record.Failed {
+	if hasher := c.can.Safety.Hasher; hasher != nil && err == nil && f.replicas.Result != record.Failed {
 		compareHashes(hasher, m, &f)
 	}
 	return f, err

@@ -97,12 +97,16 @@ func NewProbe(sys loadgen.System, nodes int, c loadgen.Config) (*Probe, error) {
 			p.Close()
 			return nil, fmt.Errorf("probe of node %d: %w", node, err)
 		}
-		pinner, ok := client.(loadgen.Pinner)
-		if !ok {
+		can, err := loadgen.ClientCapabilitiesOf(client)
+		if err != nil {
+			p.Close()
+			return nil, err
+		}
+		if can.Pinner == nil {
 			p.Close()
 			return p, nil
 		}
-		pinner.Pin(node)
+		can.Pinner.Pin(node)
 	}
 	p.h.Probe = history.Probe{Keys: probeKeys(c.Groups), Consistency: c.Consistency.String()}
 	return p, nil

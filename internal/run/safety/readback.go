@@ -36,7 +36,7 @@ func misconfigured(err error) bool { return errors.As(err, new(*loadgen.UsageErr
 
 // readsBack reports whether the product's client has to stand in for an Inspector.
 func (c *checker) readsBack() bool {
-	return c.optional.Inspector == nil && c.optional.KeyIgnorer == nil && c.h != nil && len(c.levels) > 0 &&
+	return c.can.Safety.Inspector == nil && !c.can.IgnoresKeys && c.h != nil && len(c.levels) > 0 &&
 		(c.inspect || !c.run.Cluster.Foreign)
 }
 

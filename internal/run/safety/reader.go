@@ -64,12 +64,12 @@ func (c *checker) newReader(level loadgen.Consistency, node int) (_ *reader, err
 	if err != nil || node == 0 {
 		return r, err
 	}
-	pinner, ok := r.client.(loadgen.Pinner)
-	if !ok {
+	can, err := loadgen.ClientCapabilitiesOf(r.client)
+	if can.Pinner == nil {
 		_ = r.client.Close()
-		return nil, errNoPinner
+		return nil, cmp.Or(err, errNoPinner)
 	}
-	pinner.Pin(node)
+	can.Pinner.Pin(node)
 	return r, nil
 }
 

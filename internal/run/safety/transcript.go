@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
@@ -22,7 +21,7 @@ type Transcript struct {
 	Config  loadgen.Config
 	// Levels are the product's, as [Levels] returns them.
 	Levels []loadgen.Consistency
-	Has    optional.Interfaces
+	Has    loadgen.Safety
 }
 
 // clockFormat has the precision of most logs.
@@ -96,8 +95,8 @@ func (t Transcript) exchange(op history.Op) (request, reply string) {
 	}
 	if inspected {
 		request = fmt.Sprintf("the safety check's inspection of key %d", op.Key)
-	} else if t.Has.Transcriber != nil {
-		request, value = t.Has.Transcriber.Transcribe(op, level, size)
+	} else if t.Has.Transcribe != nil {
+		request, value = t.Has.Transcribe(op, level, size)
 	}
 	switch {
 	case op.Kind == history.Write:

@@ -5,15 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"raftrig/internal/cluster/optional"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"
 )
 
-type transcriber struct{}
-
-func (transcriber) Transcribe(op history.Op, level loadgen.Consistency, size int) (request, value string) {
+func transcribe(op history.Op, level loadgen.Consistency, size int) (request, value string) {
 	return fmt.Sprint(op.Kind, " ", level, " ", size), "v"
 }
 
@@ -43,7 +40,7 @@ func TestTranscript(t *testing.T) {
 	if got := tr.Text(v); got != want {
 		t.Error(got)
 	}
-	tr.Has = optional.Interfaces{Transcriber: transcriber{}}
+	tr.Has = loadgen.Safety{Transcribe: transcribe}
 	if request, _ := tr.exchange(h.Ops[0]); request != "0 lease 64" {
 		t.Errorf("the probe's write: %s", request)
 	}

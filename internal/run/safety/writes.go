@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -51,7 +50,7 @@ var ErrCompacted = errors.New("its history was compacted after the run began")
 // Counts reports whether the nodes count their writes. A count of 0 is taken for a loss only on a
 // server that reports something else about its state. A log index is no such count.
 func Counts(sys loadgen.System, run *record.Run, nodes []loadgen.NodeStatus) bool {
-	return optional.Of(sys).Inspector != nil || run.AppliedBefore > 0 || slices.ContainsFunc(nodes, cluster.ReportsState)
+	return loadgen.CapabilitiesOf(sys).Safety.Inspector != nil || run.AppliedBefore > 0 || slices.ContainsFunc(nodes, cluster.ReportsState)
 }
 
 // Shortfall describes the nodes that have applied fewer requests than the run had
@@ -95,8 +94,8 @@ func (c *checker) countWrites(m members, f *findings, why string) {
 func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m members, f *findings) error {
 	h, acked := c.h, c.h.Acked.Len()
 	keys, began := c.touchedKeys(), time.Now()
-	if w := c.optional.WorkloadInspector; w != nil {
-		w.InspectWorkload(c.run.Knobs.Workload, h.Keys)
+	if announce := c.can.Safety.InspectWorkload; announce != nil {
+		announce(c.run.Knobs.Workload, h.Keys)
 	}
 	var wrong, codes []string
 	compacted := 0

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/cluster/optional"
 	"raftrig/internal/fault/faultrun"
 	"raftrig/internal/host/started"
 	"raftrig/internal/text/secret"
@@ -102,11 +101,11 @@ func (t *Target) Open(ctx context.Context) (*cluster.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	sys, err := t.Product.Open(ctx, hosts)
+	sys, err := t.Product.Connect(ctx, hosts)
 	if err != nil {
 		return nil, err
 	}
-	has := optional.Of(sys)
+	has := loadgen.CapabilitiesOf(sys).Membership
 	if has.MemberSetter != nil && t.Roster.Members() != nil {
 		has.MemberSetter.SetMembers(t.Roster.Members())
 	}

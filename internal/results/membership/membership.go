@@ -1,5 +1,5 @@
-// Package membership checks that the nodes are one cluster before they are measured as one. A
-// leader whose followers never joined serves every request, and faster than a real cluster.
+// Package membership weighs the evidence that nodes are one cluster, before they are measured as one.
+// A leader whose followers never joined serves every request, and faster than a real cluster.
 package membership
 
 import (
@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"raftrig/loadgen"
 )
 
 // Standing is what the evidence says about a node.
@@ -36,25 +34,6 @@ type Report struct {
 	Findings []Finding
 	// Remedy is the advice for outsiders, and Missing that for a lack of evidence.
 	Remedy, Missing string
-}
-
-// Prober is a System whose status does not show whom a node follows.
-type Prober interface {
-	// ProbeMembers looks for other evidence, as [Await] does. It may write keys that no run uses.
-	ProbeMembers(ctx context.Context, limit time.Duration) (Report, error)
-}
-
-// Check waits up to limit for all nodes to be members. nodes is the latest answer of ask, and prober may be nil.
-func Check(ctx context.Context, ask func(context.Context) []loadgen.NodeStatus, prober Prober, nodes []loadgen.NodeStatus, limit time.Duration) (Report, error) {
-	switch report, err := fromStatus(nodes); {
-	case len(nodes) < 2:
-		return Report{}, nil
-	case prober != nil:
-		return prober.ProbeMembers(ctx, limit)
-	case err == nil && report.with(Unknown, Outsider) == nil:
-		return report, nil
-	}
-	return Await(ctx, limit, func() (Report, error) { return fromStatus(ask(ctx)) })
 }
 
 // evidenceWait is how long evidence may take to appear before a node counts as not checked. Each
@@ -111,6 +90,9 @@ func (r Report) Verdict(degraded bool) (note string, err error) {
 	}
 	return strings.Join(notes, "; "), nil
 }
+
+// Conclusive reports whether each node is a member or down, so that looking again is pointless.
+func (r Report) Conclusive() bool { return r.with(Unknown, Outsider) == nil }
 
 func (r Report) with(standings ...Standing) (found []Finding) {
 	for _, f := range r.Findings {

@@ -1,17 +1,15 @@
-package membership
+package cluster
 
 import (
 	"errors"
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"raftrig/loadgen"
 )
 
-func TestVerdictFromStatus(t *testing.T) {
+func TestMembershipFromStatus(t *testing.T) {
 	type nodes = []loadgen.NodeStatus
 	leader, follower := loadgen.NodeStatus{Leads: true, Leader: 1, Term: 2}, loadgen.NodeStatus{Leader: 1, Term: 2}
 	const passed, refused, unchecked, partial = "<nil>", "the nodes are not one", "not checked", "not all nodes"
@@ -36,35 +34,11 @@ func TestVerdictFromStatus(t *testing.T) {
 		for i := range c.nodes {
 			c.nodes[i].Node = i + 1
 		}
-		report, err := fromStatus(c.nodes)
+		report, err := membershipFromStatus(c.nodes)
 		for degraded, want := range map[bool]string{false: c.want, true: c.degraded} {
 			if got := fmt.Sprint(report.Verdict(degraded)); err != nil || !strings.HasPrefix(got, want) {
 				t.Errorf("%s, degraded %v: got %s (%v), want %s", name, degraded, got, err, want)
 			}
 		}
-	}
-}
-
-func TestAwait(t *testing.T) {
-	for name, c := range map[string]struct {
-		looks []Standing // the last one repeats
-		want  Standing
-	}{
-		"joins late":       {[]Standing{Outsider, Outsider, Member}, Member},
-		"late evidence":    {[]Standing{Unknown, Member}, Member},
-		"no evidence":      {[]Standing{Unknown}, Unknown},
-		"one failed read":  {[]Standing{Outsider, Unknown, Outsider}, Outsider},
-		"outsider crashes": {[]Standing{Outsider, Down}, Outsider},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			looks := 0
-			report, err := Await(t.Context(), time.Minute, func() (Report, error) {
-				looks++
-				return Report{Findings: []Finding{{Node: 2, Standing: c.looks[min(looks, len(c.looks))-1]}}}, nil
-			})
-			if err != nil || report.Findings[0].Standing != c.want {
-				t.Errorf("%s: %+v, %v", name, report, err)
-			}
-		})
 	}
 }

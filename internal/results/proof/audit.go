@@ -1,4 +1,4 @@
-package optional
+package proof
 
 import (
 	"time"
@@ -6,7 +6,7 @@ import (
 	"raftrig/record"
 )
 
-// Audit observes one run for an [Auditor].
+// Audit observes one run, to check a product's own guarantees for watches and leases.
 type Audit interface {
 	// Start is given the run's first instant.
 	Start(origin time.Time)
