@@ -1,7 +1,6 @@
 package run
 
 import (
-	"context"
 	"time"
 
 	"raftrig/internal/text/hint"
@@ -9,9 +8,7 @@ import (
 	"raftrig/record"
 )
 
-// checkApply refuses nodes that run with another APPLY than was asked for, or than each other.
-func (r *Run) checkApply(context.Context) error { return sameApply(r.nodes, r.knobs.WantApply) }
-
+// sameApply refuses nodes that run with another APPLY than was asked for, or than each other.
 func sameApply(nodes []loadgen.NodeStatus, asked *time.Duration) error {
 	var want time.Duration
 	for _, n := range nodes {
@@ -30,17 +27,21 @@ func sameApply(nodes []loadgen.NodeStatus, asked *time.Duration) error {
 
 // recordApply records the work that each node did for APPLY in the window. A restart resets a
 // node's counters, so one that shows it has no figures.
-func (r *Run) recordApply(_ context.Context, run *record.Run) {
-	for _, before := range r.window.opened {
-		for _, after := range r.window.closed {
+func recordApply(run *record.Run, w windowStatus) {
+	for _, before := range w.opened {
+		for _, after := range w.closed {
 			n := run.Cluster.Node(before.Node)
-			if n != nil && after.Node == before.Node && before.Err == nil && after.Apply.Writes > before.Apply.Writes && after.Apply.CPUS > before.Apply.CPUS {
-				toWindow := 1.0
-				if covered := r.window.coveredBy(n.ID, run); covered > 0 {
-					toWindow = run.MeasuredS / covered
-				}
-				n.Apply = record.ApplyCost{Writes: uint64(toWindow * float64(after.Apply.Writes-before.Apply.Writes)), CPUS: toWindow * (after.Apply.CPUS - before.Apply.CPUS)}
+			if n == nil || after.Node != before.Node || before.Err != nil {
+				continue
 			}
+			if after.Apply.Writes <= before.Apply.Writes || after.Apply.CPUS <= before.Apply.CPUS {
+				continue
+			}
+			toWindow := 1.0 // makes up for an opening status that came late
+			if covered := w.coveredBy(n.ID, run); covered > 0 {
+				toWindow = run.MeasuredS / covered
+			}
+			n.Apply = record.ApplyCost{Writes: uint64(toWindow * float64(after.Apply.Writes-before.Apply.Writes)), CPUS: toWindow * (after.Apply.CPUS - before.Apply.CPUS)}
 		}
 	}
 }

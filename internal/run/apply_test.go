@@ -41,10 +41,11 @@ func TestApplyIsMeasuredInTheWindow(t *testing.T) {
 	status := func(node int, writes uint64, cpuS float64) loadgen.NodeStatus {
 		return loadgen.NodeStatus{Node: node, Apply: record.ApplyCost{Writes: writes, CPUS: cpuS}}
 	}
-	r, run := new(Run), &record.Run{Cluster: record.Cluster{Nodes: []record.Node{{ID: 1}, {ID: 2}, {ID: 3}}}}
-	r.window.opened = []loadgen.NodeStatus{status(1, 100, 1), status(2, 100, 1), {Node: 3, Err: errors.New("paused")}}
-	r.window.closed = []loadgen.NodeStatus{status(1, 350, 1.5), status(2, 10, 0.1), status(3, 350, 1.5)} // node 2 has restarted
-	r.recordApply(t.Context(), run)
+	var w windowStatus
+	run := &record.Run{Cluster: record.Cluster{Nodes: []record.Node{{ID: 1}, {ID: 2}, {ID: 3}}}}
+	w.opened = []loadgen.NodeStatus{status(1, 100, 1), status(2, 100, 1), {Node: 3, Err: errors.New("paused")}}
+	w.closed = []loadgen.NodeStatus{status(1, 350, 1.5), status(2, 10, 0.1), status(3, 350, 1.5)} // node 2 has restarted
+	recordApply(run, w)
 	if c := run.Cluster; c.MeasuredApplyUS() != 2000 || c.Nodes[1].Apply.Writes+c.Nodes[2].Apply.Writes != 0 {
 		t.Errorf("%v us: %+v", c.MeasuredApplyUS(), c.Nodes)
 	}

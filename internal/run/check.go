@@ -4,68 +4,119 @@ import (
 	"context"
 	"slices"
 
+	"raftrig/internal/cluster"
 	"raftrig/internal/report/summary"
 	"raftrig/internal/results/served"
+	"raftrig/internal/run/safety"
 	"raftrig/internal/text/redact"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
 
-// checks complete the record after the load. Each may use what the earlier ones have added.
-var checks = []func(*Run, context.Context, *record.Run){
-	// What happened during the run.
-	(*Run).finishHistory,
-	(*Run).finishGroupProbe,
-	(*Run).recordGroups,
-	(*Run).recordApply,
-	(*Run).recordFaults, // returns when all faults are undone, so the checks below see a healed cluster
-	(*Run).recordDeadNodes,
-	(*Run).recordSignals,
-	(*Run).recordPolls, // after recordSignals, whose last readings count as polls
-	(*Run).recordMembers,
-	(*Run).recordOtherWrites,
-	(*Run).recordServed,
-
-	// Whether the cluster behaved correctly.
-	(*Run).checkSafety,
-	(*Run).remarkOnTerms,
-	(*Run).recordHostUsage, // before checkLiveness, which accuses no node on a busy host
-	(*Run).checkLiveness,
-
-	// Whether the figures can be trusted, and what they mean.
-	(*Run).recordEmulation,
-	(*Run).judgeCompilers,
-	(*Run).recordSettling,
-	(*Run).judgeSLO,
-	(*Run).judgeValidity,
-	(*Run).attributeSLO,
-	(*Run).noteSharedCore,
-	(*Run).noteMembership,
-	(*Run).noteConnectionQueue,
-	(*Run).diagnose,
-	(*Run).quoteLogs,
-	(*Run).publishMetrics,
+// checkedRun is a run whose record is complete and judged.
+type checkedRun struct {
+	record *record.Run
+	result *loadgen.Result
+	// transcript can print the operations of a linearizability violation.
+	transcript safety.Transcript
+	// auditEvidence describes violated watch and lease guarantees. It is empty if there are none.
+	auditEvidence string
+	output        *output
+	console       *console
 }
 
-// Check returns the run's record, with its verdict. It cannot fail: what it cannot find out is
-// recorded as not checked. ctx may have ended, because an interrupted run is checked too.
-func (r *Run) Check(ctx context.Context) *record.Run {
-	run := r.assemble(r.result)
+// check completes the record and sets its verdict. Each step may use what the earlier ones have added.
+//
+// It cannot fail: what it cannot find out is recorded as not checked. ctx may have ended, because an
+// interrupted run is checked too.
+func (m *measuredRun) check(ctx context.Context) *checkedRun {
+	p, run := m.prepared, m.record
 	run.Cluster.Nodes = slices.Clone(run.Cluster.Nodes) // earlier partial records share them
-	for _, check := range checks {
-		check(r, ctx, run)
-	}
+	m.recordEvents(ctx)
+	auditEvidence := m.checkCorrectness(ctx)
+	m.judge(ctx)
 	redact.Learned(run)
-	return run
+
+	conn := p.cluster.conn
+	return &checkedRun{
+		record: run, result: m.result, auditEvidence: auditEvidence, output: m.instruments.output, console: p.console,
+		transcript: safety.Transcript{Run: run, History: m.result.History, Config: p.knobs.Config, Levels: safety.Levels(conn.target.Product), Has: conn.can.Safety},
+	}
 }
 
-func (r *Run) judgeValidity(_ context.Context, run *record.Run) {
-	run.Verdict = loadgen.Judge(run, r.knobs.Limits)
-	run.Verdict.Notes = append(run.Verdict.Notes, summary.Window(r.knobs.Window).Notes(run)...)
-	if note := run.Cluster.SyncNote(); note != "" {
+// recordEvents records what happened during the run.
+func (m *measuredRun) recordEvents(ctx context.Context) {
+	p, in, run := m.prepared, m.instruments, m.record
+	k, conn := p.knobs, p.cluster.conn
+
+	in.probes.nodes.Finish(m.result.History)
+	describeKeys(m.result.History, k.WantPreload, conn.keyless())
+	in.probes.finishGroups(run, m.result.History)
+	recordGroups(run, in.window.status)
+	recordApply(run, in.window.status)
+	// This returns when all faults are undone, so the later steps see a healed cluster.
+	in.faults.record(ctx, run, m.result, k.Config)
+	if !p.script.injects() { // an injector records the exits itself
+		p.logs.recordExits(run)
+	}
+	in.signals.record(ctx, run, summary.Window(k.Window))
+	in.polls.record(run) // after the signals, whose last readings count as polls
+	recordMembers(ctx, run, conn, p.members, in.usage.addNode)
+	recordOtherWrites(ctx, run, conn, p.cluster.nodes)
+	run.Served = served.Of(run) // for readers that decode no histogram
+}
+
+// checkCorrectness checks safety and liveness, and returns the evidence of the product's audit.
+func (m *measuredRun) checkCorrectness(ctx context.Context) (auditEvidence string) {
+	p, in, run := m.prepared, m.instruments, m.record
+	k, conn := p.knobs, p.cluster.conn
+
+	safetyCheck := safetyCheck{
+		system: conn.cluster.System, nodes: cluster.Numbers(p.cluster.nodes), audit: in.audit, probe: in.probes.nodes,
+		options: safety.Options{Skip: k.SkipSafety, Inspect: k.Inspect, Members: conn.target.Roster.Members(), Levels: safety.Levels(conn.target.Product)},
+	}
+	auditEvidence = safetyCheck.check(ctx, run, m.result.History)
+	if run.Rig.Misconfigured {
+		m.result.History = nil // checking it later would blame the servers for the client's mistake
+	}
+	remarkOnTerms(run, p.members.TermAnomalies())
+	in.usage.record(run) // the liveness check accuses no node on a busy host
+	if in.faults != nil {
+		checkLiveness(ctx, run, m.result, in.faults.runner, conn.cluster)
+	}
+	return auditEvidence
+}
+
+// judge decides whether the figures can be trusted, and explains them.
+func (m *measuredRun) judge(ctx context.Context) {
+	p, in, run := m.prepared, m.instruments, m.record
+	k, conn := p.knobs, p.cluster.conn
+
+	p.emulation.record(run, len(conn.hosts))
+	p.cluster.compilers.judge(run, in.window.status, k.Warmup)
+	in.warmup.record(run, in.usage, p.cluster.nodes, in.window.status.closed)
+	judgeSLO(run, in.slo, m.result)
+	judgeValidity(run, k.Limits, summary.Window(k.Window))
+	attributeSLO(run)
+	// The verdict cannot see that a lane spins on a core for which the servers wait.
+	addNote(run, p.lanes.placement.Warning)
+	addNote(run, p.description.membershipNote)
+	addNote(run, connectionQueueNote(run, conn.target.Product))
+	diagnose(run)
+	p.logs.quote(ctx, run, m.result.History, p.script != nil)
+	in.metrics.Finish(run)
+}
+
+// judgeValidity sets the verdict, and so replaces any earlier note.
+func judgeValidity(run *record.Run, limits loadgen.Limits, window summary.Window) {
+	run.Verdict = loadgen.Judge(run, limits)
+	run.Verdict.Notes = append(run.Verdict.Notes, window.Notes(run)...)
+	addNote(run, run.Cluster.SyncNote())
+}
+
+// addNote adds a note to the verdict, unless it is empty.
+func addNote(run *record.Run, note string) {
+	if note != "" {
 		run.Verdict.Notes = append(run.Verdict.Notes, note)
 	}
 }
-
-// recordServed stores the served requests' percentiles, for readers that decode no histogram.
-func (r *Run) recordServed(_ context.Context, run *record.Run) { run.Served = served.Of(run) }

@@ -10,39 +10,44 @@ import (
 	"raftrig/record"
 )
 
-// clients are the further clients that share a run with this one, which is the first. They run Join.
+// clients coordinates the other clients that share a run with this one, which is the first. They run Join.
 type clients struct {
+	addr   string // this client's private address
 	clock  loadgen.Clock
-	shared *join.Run   // nil if this client is alone
-	beside join.Beside // this client's place among those on its host
+	shared *join.Run // nil if this client is alone
 }
 
-// gatherClients has fleet start the other clients, and waits for them.
-func (r *Run) gatherClients(ctx context.Context) error {
-	addrs, c := r.options.Clients, &r.clients
-	if c.clock = loadgen.NewSystemClock(); len(addrs) < 2 {
-		return nil
+// gatherClients has fleet start the other clients, and waits for them. addrs begins with this client's.
+func gatherClients(ctx context.Context, addrs []string, dial fleetDialer, cleanups *cleanupStack) (*clients, error) {
+	clock := loadgen.NewSystemClock()
+	if len(addrs) < 2 {
+		return &clients{clock: clock}, nil
 	}
-	fleet, err := r.fleet()
+	fleet, err := dial()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if c.shared, err = join.Listen(addrs[0], len(addrs), join.Program(), c.clock); err != nil {
-		return err
+	shared, err := join.Listen(addrs[0], len(addrs), join.Program(), clock)
+	if err != nil {
+		return nil, err
 	}
-	r.onClose(func() { // returns when all others have ended
-		c.shared.Close()
+	cleanups.add(func() { // returns when all others have ended
+		shared.Close()
 		_ = fleet.Close()
 	})
-	return c.shared.Gather(ctx, fleet.Clients(join.Env+"="+c.shared.Invitation()))
+	if err := shared.Gather(ctx, fleet.Clients(join.Env+"="+shared.Invitation())); err != nil {
+		return nil, err
+	}
+	return &clients{addr: addrs[0], clock: clock, shared: shared}, nil
 }
 
-// assignClients gives the other clients their parts of the load.
-func (r *Run) assignClients(context.Context) (err error) {
-	if c, k := &r.clients, r.knobs; c.shared != nil {
-		c.beside, err = c.shared.Assign(join.Task{Config: r.load(), Pace: k.WantPace, Idle: k.WantIdle, Boot: cputime.Boot()})
+// assign gives the other clients their parts of the load, and the wanted pacing and idle policy. It
+// returns this client's place among those on its host.
+func (c *clients) assign(load loadgen.Config, pace, idle string) (join.Beside, error) {
+	if c.shared == nil {
+		return join.Beside{}, nil
 	}
-	return err
+	return c.shared.Assign(join.Task{Config: load, Pace: pace, Idle: idle, Boot: cputime.Boot()})
 }
 
 // share makes the rig start together with the other clients, and collect their results.
@@ -60,13 +65,13 @@ func (c *clients) endWarmup(at time.Duration) {
 	}
 }
 
-// observeClients describes all clients in the record, and passes on the counters of their hosts.
-func (r *Run) observeClients(context.Context) (observer, error) {
-	if r.clients.shared == nil {
-		return observer{}, nil
+// observer describes all clients in the record, and passes the counters of their hosts to addCounters.
+func (c *clients) observer(addCounters func(member int, readings [2]cputime.Counters)) observer {
+	if c.shared == nil {
+		return observer{}
 	}
 	return observer{annotate: func(run *record.Run) {
-		run.Clients[0].Addr, run.Clients[0].Rig.RealTime = r.options.Clients[0], run.Rig.RealTime
-		r.clients.shared.Describe(run, func(member int, e join.Ending) { r.usage.clients[member] = e.Counters })
-	}}, nil
+		run.Clients[0].Addr, run.Clients[0].Rig.RealTime = c.addr, run.Rig.RealTime
+		c.shared.Describe(run, func(member int, e join.Ending) { addCounters(member, e.Counters) })
+	}}
 }

@@ -20,6 +20,10 @@ type console struct {
 	mu sync.Mutex
 }
 
+func newConsole(o Options) *console {
+	return &console{out: o.Stderr, product: o.Target.Product.Name, json: o.JSON}
+}
+
 // note prints a remark for the user.
 func (c *console) note(text string) { c.line(c.product + "-client: " + text) }
 

@@ -1,7 +1,6 @@
 package run
 
 import (
-	"context"
 	"time"
 
 	"raftrig/internal/emulation/emulator"
@@ -27,21 +26,28 @@ func openEmulation() (*emulation, error) {
 	return &emulation{conditions: conditions, dir: dir}, nil
 }
 
-func (r *Run) findEmulation(context.Context) (err error) {
-	r.emulation, err = openEmulation()
-	return err
+// zones returns the emulated zone of each of so many hosts, or the actual ones if none are emulated.
+func (e *emulation) zones(hosts int, actual []string) []string {
+	if e.conditions == nil || e.conditions.NodeZones == nil {
+		return actual
+	}
+	var zones []string
+	for i := range hosts {
+		zones = append(zones, e.conditions.ZoneOf(i+1))
+	}
+	return zones
 }
 
-func (r *Run) observeEmulator(context.Context) (observer, error) {
-	read := r.emulation.read
-	return observer{windowOpens: read, windowCloses: read, drained: read}, nil
+func (e *emulation) observer() observer {
+	return observer{windowOpens: e.read, windowCloses: e.read, drained: e.read}
 }
 
-func (r *Run) recordEmulation(_ context.Context, run *record.Run) {
-	run.Emulation = r.emulation.account(len(r.hosts))
-	if e := run.Emulation; e != nil && e.Seconds > 0 { // the time after the last reply has no traffic
-		lateS := r.emulation.taken[closing].Sub(run.Started).Seconds() - run.Knobs.WarmupS - run.MeasuredS
-		e.Seconds = max(0, e.Seconds-cputime.IdleS(run, lateS))
+// record records what the emulator did in the window, for a cluster with so many hosts.
+func (e *emulation) record(run *record.Run, hosts int) {
+	run.Emulation = e.account(hosts)
+	if account := run.Emulation; account != nil && account.Seconds > 0 { // the time after the last reply has no traffic
+		lateS := e.taken[closing].Sub(run.Started).Seconds() - run.Knobs.WarmupS - run.MeasuredS
+		account.Seconds = max(0, account.Seconds-cputime.IdleS(run, lateS))
 	}
 }
 

@@ -4,14 +4,14 @@ import (
 	"context"
 	"slices"
 
+	"raftrig/internal/option/knobs"
 	"raftrig/internal/run/target"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
 
 // adoptExisting prepares a cluster that -endpoints names for a run, if the user allows writes.
-func (r *Run) adoptExisting(ctx context.Context) error {
-	t := r.target
+func adoptExisting(ctx context.Context, t *target.Target, k *knobs.Knobs, note func(string)) error {
 	if t.Endpoints == "" {
 		return nil
 	}
@@ -19,7 +19,7 @@ func (r *Run) adoptExisting(ctx context.Context) error {
 	noted, silent := map[string]bool{}, t.Discovered()
 	noteOnce := func(text string) {
 		if !noted[text] && !silent {
-			r.console.note(text)
+			note(text)
 		}
 		noted[text] = true
 	}
@@ -28,10 +28,10 @@ func (r *Run) adoptExisting(ctx context.Context) error {
 	}
 	silent = false
 	switch {
-	case r.knobs.Faults != "":
+	case k.Faults != "":
 		return loadgen.Usagef("FAULTS: faults cannot be injected into an existing cluster")
-	case !r.knobs.Foreign:
-		return loadgen.Usagef("ENDPOINTS names an existing cluster: FOREIGN=1 writes there, to %s", r.knobs.Writes())
+	case !k.Foreign:
+		return loadgen.Usagef("ENDPOINTS names an existing cluster: FOREIGN=1 writes there, to %s", k.Writes())
 	case t.Product.Form == nil:
 		return nil
 	}
@@ -45,7 +45,7 @@ func (r *Run) adoptExisting(ctx context.Context) error {
 	changed := false
 	_, err = t.Product.Form(bounded, c.System, func(did string) {
 		changed = true
-		r.console.note(did)
+		note(did)
 	})
 	if err == nil && changed {
 		_, err = t.Discover(ctx, noteOnce)
@@ -54,17 +54,18 @@ func (r *Run) adoptExisting(ctx context.Context) error {
 }
 
 // recordOtherWrites records by how much more an existing cluster's log has grown than the run explains.
-func (r *Run) recordOtherWrites(ctx context.Context, run *record.Run) {
+// nodes is the status before the load.
+func recordOtherWrites(ctx context.Context, run *record.Run, conn *connection, nodes []loadgen.NodeStatus) {
 	// The counters lack the writes of a fault run's probe and of a lost client.
 	lost := slices.ContainsFunc(run.Clients, func(x record.Client) bool { return x.Err != "" })
-	before := loadgen.Leading(r.nodes)
+	before := loadgen.Leading(nodes)
 	if before == nil || !run.Cluster.Foreign || run.Script != "" || lost {
 		return
 	}
-	if r.described() { // it has only a log index, which may move by itself
+	if conn.described() { // it has only a log index, which may move by itself
 		return
 	}
-	if after := loadgen.Leading(r.cluster.Ask(context.WithoutCancel(ctx))); after != nil {
+	if after := loadgen.Leading(conn.cluster.Ask(context.WithoutCancel(ctx))); after != nil {
 		run.Cluster.OtherWrites = otherWrites(*before, *after, run)
 	}
 }

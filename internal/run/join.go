@@ -20,55 +20,76 @@ func Join(ctx context.Context, o Options, invitation string, usage error) error 
 	if err != nil {
 		return err
 	}
-	r := New(o)
-	if err = r.prepareJoined(ctx, joined.Task); err == nil {
-		err = r.measureJoined(ctx, joined, clock)
+	cleanups := new(cleanupStack)
+	client, err := prepareJoinedClient(ctx, o, joined.Task, cleanups)
+	if err == nil {
+		err = client.measure(ctx, joined, clock)
 	}
-	r.Close()
+	cleanups.run()
 	if err != nil {
 		joined.Refuse(err) // it has no effect if the run is over
 	}
 	return err
 }
 
-// prepareJoined is the part of the preparation that every client needs.
-func (r *Run) prepareJoined(ctx context.Context, task join.Task) (err error) {
-	r.knobs.Config, r.knobs.WantPace, r.knobs.WantIdle, r.clients.beside = task.Config, task.Pace, task.Idle, task.Beside
-	r.settling.spare, r.knobs.Warmup = task.Config.SpareWarmup, task.Config.Warmup-task.Config.SpareWarmup
-	if task.Boot != cputime.Boot() { // otherwise the first client holds this host's lock
-		unlock, err := hostlock.Share(r.options.LockDir)
-		if err != nil {
-			return err
-		}
-		r.onClose(unlock)
-	}
-	if check := r.target.Product.Check; check != nil {
-		if err := check(task.Config); err != nil {
-			return err
-		}
-	}
-	if r.hosts, err = r.target.Hosts(ctx); err != nil {
-		return err
-	}
-	if err := r.connect(ctx); err != nil {
-		return err
-	}
-	if err := r.reserve(ctx, func(string) {}); err != nil {
-		return err
-	}
-	if err := r.findEmulation(ctx); err != nil {
-		return err
-	}
-	r.base.Environment = record.HostEnvironment()
-	return r.placeLanes(ctx)
+// joinedClient is a client that is ready to send its part of another client's load.
+type joinedClient struct {
+	conn  *connection
+	load  loadgen.Config
+	lanes *lanes
+	host  record.Environment
 }
 
-func (r *Run) measureJoined(ctx context.Context, joined *join.Joined, clock loadgen.Clock) error {
-	ending := join.Ending{Host: r.base.Environment, Pace: r.placement.Pace.String()}
+// prepareJoinedClient is the part of the preparation that every client needs.
+func prepareJoinedClient(ctx context.Context, o Options, task join.Task, cleanups *cleanupStack) (*joinedClient, error) {
+	k, spareWarmup := o.Knobs, task.Config.SpareWarmup
+	k.Config, k.WantPace, k.WantIdle = task.Config, task.Pace, task.Idle
+	k.Warmup -= spareWarmup          // the knobs have the shortest warm-up, as on the first client
+	if task.Boot != cputime.Boot() { // otherwise the first client holds this host's lock
+		unlock, err := hostlock.Share(o.LockDir)
+		if err != nil {
+			return nil, err
+		}
+		cleanups.add(unlock)
+	}
+	if check := o.Target.Product.Check; check != nil {
+		if err := check(task.Config); err != nil {
+			return nil, err
+		}
+	}
+	hosts, err := o.Target.Hosts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := connect(ctx, o.Target, hosts)
+	if err != nil {
+		return nil, err
+	}
+	cleanups.add(func() { conn.closeAfterLoad(k.Config, newConsole(o)) })
+	if err := conn.reserve(ctx, k.Config, func(string) {}); err != nil { // the first client prints the estimate
+		return nil, err
+	}
+	emulation, err := openEmulation()
+	if err != nil {
+		return nil, err
+	}
+	host := record.HostEnvironment()
+	lanes, err := placeLanes(k, conn, task.Beside, emulation.conditions != nil, host.Virtual(), cleanups)
+	if err != nil {
+		return nil, err
+	}
+	return &joinedClient{conn: conn, load: withSpareWarmup(k.Config, spareWarmup), lanes: lanes, host: host}, nil
+}
+
+// measure applies the load as the first client directs, and sends it the results.
+func (c *joinedClient) measure(ctx context.Context, joined *join.Joined, clock loadgen.Clock) error {
+	ending := join.Ending{Host: c.host, Pace: c.lanes.placement.Pace.String()}
 	var here localHost
-	read := func(end int) func() { return func() { ending.Counters[end] = here.read(r.product, end) } }
-	rig, err := loadgen.New(r.load(), r.cluster.System.Dial, loadgen.Options{
-		Setup: r.setUpLane, Clock: clock, Origin: joined.Origin, Hand: joined.Hand,
+	read := func(end int) func() {
+		return func() { ending.Counters[end] = here.read(c.conn.target.Product.Name, end) }
+	}
+	rig, err := loadgen.New(c.load, c.conn.cluster.System.Dial, loadgen.Options{
+		Setup: c.lanes.setUp, Clock: clock, Origin: joined.Origin, Hand: joined.Hand,
 		BeforeMeasure: read(opening), AfterMeasure: read(closing),
 	})
 	if err != nil {
@@ -85,12 +106,12 @@ func (r *Run) measureJoined(ctx context.Context, joined *join.Joined, clock load
 			}
 		}
 	}()
-	r.placement.ConfineProcess()
+	c.lanes.placement.ConfineProcess()
 	limitMemory()
 	res, err := rig.Run()
 	if err != nil {
 		return err
 	}
-	res.Run.Rig.RealTime, ending.Counters = r.placement.RealTime(), placeLocal(ending.Counters, &res.Run)
+	res.Run.Rig.RealTime, ending.Counters = c.lanes.placement.RealTime(), placeLocal(ending.Counters, &res.Run)
 	return joined.End(ending, res)
 }

@@ -8,7 +8,6 @@ import (
 
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/results/signals"
-	"raftrig/internal/run/placement"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -35,13 +34,13 @@ func TestRunRecordsWhatItLacked(t *testing.T) {
 	} {
 		p := knobs.AnyProduct
 		p.Workloads = []string{"kubernetes"}
-		r := parsed(t, p, strings.Fields(c.args))
-		if err := r.knobs.Resolve(); err != nil {
+		o := parsed(t, p, strings.Fields(c.args))
+		if err := o.Knobs.Resolve(); err != nil {
 			t.Fatal(err)
 		}
-		r.can, r.nodes, r.placement = c.can, []loadgen.NodeStatus{c.node, c.node}, new(placement.Placement)
-		if text, _ := json.Marshal(r.assemble(new(loadgen.Result))); !strings.Contains(string(text), `"lacked":`+c.want) {
-			t.Errorf("%+v: %q", c, r.lacked())
+		got := lacked(o.Knobs, &connection{target: o.Target, can: c.can}, []loadgen.NodeStatus{c.node, c.node}, nil)
+		if text, _ := json.Marshal(record.Run{Lacked: got}); !strings.Contains(string(text), `"lacked":`+c.want) {
+			t.Errorf("%q on %+v: got %q, want %s", c.args, c.node, got, c.want)
 		}
 	}
 	if text, _ := json.Marshal(record.Run{}); strings.Contains(string(text), "lacked") {

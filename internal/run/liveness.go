@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/cluster"
+	"raftrig/internal/fault/faultrun"
 	"raftrig/internal/fault/liveness"
 	"raftrig/internal/results/check"
 	"raftrig/internal/results/proof"
@@ -16,19 +18,16 @@ import (
 )
 
 // checkLiveness completes the Proof of a fault run, after its safety check.
-func (r *Run) checkLiveness(ctx context.Context, run *record.Run) {
-	if r.script == nil {
-		return
-	}
+func checkLiveness(ctx context.Context, run *record.Run, result *loadgen.Result, runner *faultrun.Run, c *cluster.Cluster) {
 	if ctx.Err() != nil {
 		liveness.Skip(&run.Proof, "interrupted")
 		return
 	}
-	r.script.runner.CheckLiveness(run, r.result)
+	runner.CheckLiveness(run, result)
 	if proof.Safety(run).Result() == check.NotChecked && !run.Rig.Misconfigured {
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 		defer cancel()
-		reportVanished(run, r.cluster.Status(ctx))
+		reportVanished(run, c.Status(ctx))
 	}
 }
 
@@ -43,24 +42,4 @@ func reportVanished(run *record.Run, nodes []loadgen.NodeStatus) {
 	p.Lost = uint64(run.AckedTotal)
 	p.Writes = record.Property{Result: record.Failed, Code: "vanished", Text: fmt.Sprintf("every node has lost all %d acknowledged writes: %v", run.AckedTotal, nodes[0].Err)}
 	proof.Conclude(p)
-}
-
-// recordDeadNodes keeps the logs of nodes that exited in a run in which nothing restarts them.
-func (r *Run) recordDeadNodes(_ context.Context, run *record.Run) {
-	var absent []int
-	for _, n := range run.Cluster.Nodes {
-		if n.Absent != "" {
-			absent = append(absent, n.ID)
-		}
-	}
-	if absent == nil || run.Cluster.Foreign || r.script != nil && r.script.injector != nil || !r.ownsFleet() {
-		return
-	}
-	fleet, err := r.fleet()
-	if err != nil {
-		return // only fleet knows where the logs are
-	}
-	for _, exit := range fleet.Dead(context.Background(), absent) {
-		run.Exits = append(run.Exits, record.Exit{Node: exit.Node, Log: exit.Log})
-	}
 }

@@ -2,207 +2,169 @@ package run
 
 import (
 	"context"
-	"os"
-	"os/signal"
-	"runtime"
-	"runtime/debug"
-	"syscall"
-	"time"
 
+	"raftrig/internal/fault/faultrun"
 	"raftrig/internal/render/terminal"
+	"raftrig/internal/results/proof"
+	"raftrig/internal/run/jit"
+	"raftrig/internal/run/metrics"
+	"raftrig/internal/run/slo"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
 
-// observers follow the load. Each entry sets up one observer, and may register a cleanup with
-// onClose. Every event reaches them in this order, one after the other.
-var observers = []func(*Run, context.Context) (observer, error){
-	(*Run).watchWarmup, // first, so that windowDue always precedes windowOpens
-
-	// At both ends of the window the emulator is read first, because busy nodes are slow to
-	// answer. The hosts' counters are read between the two status requests, so that they do not
-	// include the cost of either, but they do not wait for a slow reply.
-	(*Run).observeEmulator,
-	(*Run).observeStatusAtOpening,
-	(*Run).observeHosts,
-
-	(*Run).observeClients,
-	(*Run).openOutput, // before the entries that write to the cluster, because it can refuse the run
-	(*Run).serveMetrics,
-	(*Run).startAudit,
-	(*Run).startPolls,
-	(*Run).startProbe, // before the script, so that it sees the first fault
-	(*Run).startGroupProbe,
-	(*Run).startScript,
-	(*Run).observeSignals, // after the hosts, so that the nodes' cost excludes its last reading
-	(*Run).showProgress,
-	(*Run).guardLogSpace,
-
-	(*Run).observeStatusAtClosing,
-	(*Run).observeCompilers,
-	(*Run).trackSLO,
+// measuredRun is a run whose load has ended.
+type measuredRun struct {
+	prepared    *preparedRun
+	instruments *instruments
+	result      *loadgen.Result
+	// record has the rig's figures and what the observers add to every record. It is not judged yet.
+	record *record.Run
 }
 
-// observer has a function for each event that it follows; the others are nil. Only event is called
-// on a lane's thread. The two ends of the window are reported on one goroutine, and seconds,
-// intervals and checkpoints on another.
-type observer struct {
-	// planned is given the record before the load, without figures.
-	planned func(*record.Run)
-	// begin is given the run's first instant, shortly before it.
-	begin func(origin time.Time)
-	// warmupExtends is given the warm-up's new least length, and what has not settled.
-	warmupExtends func(to time.Duration, why string)
-	// windowDue is given the run's first instant and the warm-up's length, as soon as that is known.
-	windowDue func(origin time.Time, warmup time.Duration)
-	// event is given what a lane's client reports about connections and leaders. It must not block.
-	event func(record.Event)
-	// second and interval are as in loadgen.Options.
-	second   func(record.Second)
-	interval func(from, to time.Time, h loadgen.Histograms)
-	// checkpoint is given a partial record every CheckpointEvery seconds.
-	checkpoint func(*record.Run)
-	// windowOpens is called shortly before the measured window, and windowCloses after it.
-	windowOpens, windowCloses func()
-	// drained is called after the last reply.
-	drained func()
-	// annotate adds what the observer has seen so far to a partial or final record.
-	annotate func(*record.Run)
+// instruments are the parts that follow the load, and that the checks read afterwards.
+type instruments struct {
+	warmup  *warmupWatch
+	window  *window
+	usage   *hostUsage
+	output  *output
+	metrics *metrics.Server // nil without -metrics
+	audit   proof.Audit     // nil if the product has none for this run
+	polls   *polls
+	probes  probes
+	faults  *faults // nil without -faults
+	signals *observation
+	slo     *slo.Tracker
 }
 
-// CheckpointEvery is how many seconds of a run are lost at most if the client crashes.
-const CheckpointEvery = 10
+// measure applies the load. An error means that it did not start.
+func (p *preparedRun) measure(ctx context.Context, cleanups *cleanupStack) (*measuredRun, error) {
+	loading, endLoading := context.WithCancel(ctx) // ends with the load, or with an interrupt
+	defer endLoading()
+	in, err := p.startInstruments(ctx, cleanups)
+	if err != nil {
+		return nil, err
+	}
+	control := new(loadControl)
+	events := p.observe(ctx, loading, in, control, cleanups)
 
-// Measure applies the load. An error means that it did not start.
-func (r *Run) Measure(ctx context.Context) (err error) {
-	var endLoad context.CancelFunc
-	r.loading, endLoad = context.WithCancel(ctx)
-	defer endLoad()
-	for _, setUp := range observers {
-		o, err := setUp(r, ctx)
-		if err != nil {
-			return err
-		}
-		r.observers = append(r.observers, o)
+	options := events.rigOptions()
+	options.Setup = p.lanes.setUp
+	if stalls := in.signals.stalls; stalls != nil {
+		options.Stalled = stalls.Note
 	}
-	if r.rig, err = loadgen.New(r.load(), r.dial, r.rigOptions()); err != nil {
-		return err
+	p.clients.share(&options)
+	rig, err := loadgen.New(p.load, events.dialer(p.cluster.conn.dial), options)
+	if err != nil {
+		return nil, err
 	}
+	control.rig = rig
 	if ctx.Err() != nil {
-		return ErrInterrupted
+		return nil, ErrInterrupted
 	}
-	notify(r.observers, r.assemble(r.rig.Plan()), func(o observer) func(*record.Run) { return o.planned })
-	r.placement.ConfineProcess()
+	events.planned(events.assemble(rig.Plan()))
+	p.lanes.placement.ConfineProcess()
 	limitMemory()
-	restoreSignals := r.stopOnInterrupt()
-	defer context.AfterFunc(ctx, r.rig.Stop)() // for a signal that came just before
+	restoreSignals := stopOnInterrupt(rig, p.console.note)
+	defer context.AfterFunc(ctx, rig.Stop)() // for a signal that came just before
 
-	r.result, err = r.rig.Run()
+	result, err := rig.Run()
 
-	r.notifyOf(func(o observer) func() { return o.drained })
+	events.drained()
 	restoreSignals()
-	r.onClose(collectEagerly())
+	cleanups.add(collectEagerly())
 	terminal.Step("safety check")
-	endLoad()
-	r.polls.stop()
-	return err
+	endLoading()
+	in.polls.stop()
+	if err != nil {
+		return nil, err
+	}
+	return &measuredRun{prepared: p, instruments: in, result: result, record: events.assemble(result)}, nil
 }
 
-// rigOptions passes the rig's events on to the observers.
-func (r *Run) rigOptions() loadgen.Options {
-	o := loadgen.Options{
-		Setup: r.setUpLane,
-		Begin: func(t time.Time) { notify(r.observers, t, func(o observer) func(time.Time) { return o.begin }) },
-		Second: func(s record.Second) {
-			notify(r.observers, s, func(o observer) func(record.Second) { return o.second })
-		},
-		BeforeMeasure: func() { r.notifyOf(func(o observer) func() { return o.windowOpens }) },
-		AfterMeasure:  func() { r.notifyOf(func(o observer) func() { return o.windowCloses }) },
-		Interval: func(from, to time.Time, h loadgen.Histograms) {
-			for _, o := range r.observers {
-				if o.interval != nil {
-					o.interval(from, to, h)
-				}
-			}
-		},
-		CheckpointEvery: CheckpointEvery,
-		Checkpoint: func(res *loadgen.Result) {
-			notify(r.observers, r.assemble(res), func(o observer) func(*record.Run) { return o.checkpoint })
-		},
+// startInstruments acquires what the instruments need, such as files, ports and connections.
+func (p *preparedRun) startInstruments(ctx context.Context, cleanups *cleanupStack) (*instruments, error) {
+	k, conn, nodes, hosts, base := p.knobs, p.cluster.conn, p.cluster.nodes, p.cluster.hosts, p.description.base
+	scripted := p.script != nil
+	servers := serverReader{hosts: hosts, existing: conn.target.IsExisting(nodes)}
+	if p.load.SpareWarmup > 0 && jit.Present(nodes) && !p.cluster.compilers.knownCold() {
+		servers.status = conn.cluster.Ask
 	}
-	if stalls := r.signals.stalls; stalls != nil {
-		o.Stalled = stalls.Note
+	in := &instruments{
+		warmup: newWarmupWatch(p.load, scripted, servers.read, p.logSpace().warmupLimit(p.load.SpareWarmup)),
+		window: newWindow(conn.cluster, nodes, base.Cluster, k.Measure, p.script.injects()),
+		usage:  newHostUsage(hosts, conn, nodes),
+		slo:    slo.NewTracker(k.SLO, k.Config, k.EndMissed && !scripted), // a script always runs to its end
 	}
-	r.clients.share(&o)
-	return o
+
+	// The output can refuse the run, so it precedes the instruments that write to the cluster.
+	var err error
+	if in.output, err = openOutput(k, base, cleanups); err != nil {
+		return nil, err
+	}
+	if in.metrics, err = serveMetrics(ctx, k.MetricsPort, nodes[0].Addr, k.Mode, p.console, cleanups); err != nil {
+		return nil, err
+	}
+	if in.audit, err = startAudit(conn, k.Config, scripted, cleanups); err != nil {
+		return nil, err
+	}
+	in.polls = startPolls(conn.cluster.System, nodes, k.Config, scripted, p.members)
+	cleanups.add(in.polls.stop)
+	if in.probes, err = openProbes(conn, k, cleanups); err != nil {
+		return nil, err
+	}
+	if scripted {
+		options := p.script.runnerOptions(conn, nodes, k)
+		options.Watch, options.Probe, options.Before = p.members, in.probes.groups, in.usage.saveServers
+		options.Delays = faultrun.DelaysOf(base.Conditions, base.Cluster)
+		in.faults = newFaults(options, hosts.product, conn.serversAreLocal(nodes), cleanups)
+	}
+	in.signals = newObservation(ctx, conn.can.Observation.Survey)
+	if k.Observe {
+		sources := signalSources{conn: conn, nodes: nodes, hosts: hosts, emulation: p.emulation, polls: in.polls}
+		in.signals.follow(sources, p.lanes.placement.RealTime)
+	}
+	return in, nil
 }
 
-// notify passes a value to one function of each observer that has it.
-func notify[T any](observers []observer, value T, hook func(observer) func(T)) {
-	for _, o := range observers {
-		if f := hook(o); f != nil {
-			f(value)
-		}
+// observe lists the observers in the order in which each event reaches them. loading ends with the load.
+func (p *preparedRun) observe(ctx, loading context.Context, in *instruments, control *loadControl, cleanups *cleanupStack) *observers {
+	k, conn, nodes := p.knobs, p.cluster.conn, p.cluster.nodes
+	events := new(observers)
+	events.list = []observer{
+		// These describe the run, and later observers add to their part of the record.
+		{annotate: p.description.annotate},
+		{annotate: p.lanes.annotate},
+		{annotate: func(run *record.Run) { run.Lacked = lacked(k, conn, nodes, in.probes.nodes) }},
+
+		// It precedes the others that follow events, so that windowDue always precedes windowOpens.
+		in.warmup.observer(loading, control, p.clients, events),
+
+		// At both ends of the window the emulator is read first, because busy nodes are slow to
+		// answer. The hosts' counters are read between the two status requests, so that they do not
+		// include the cost of either, but they do not wait for a slow reply.
+		p.emulation.observer(),
+		in.window.openingObserver(ctx),
+		in.usage.observer(),
+
+		p.clients.observer(in.usage.addClient),
+		in.output.observer(),
+		metricsObserver(in.metrics),
+		auditObserver(in.audit),
+		in.polls.observer(),
+		in.probes.observer(control.stop), // before the faults, so that the probes see the first one
+		in.faults.observer(loading, p.load, control.finish),
+		in.signals.observer(), // after the hosts, so that the nodes' cost excludes its last reading
+		newProgress(p.console, k.Config, p.script, in.faults, cleanups).observer(),
+		p.logSpace().guard(loading, control.stop),
+
+		in.window.closingObserver(ctx),
+		p.cluster.compilers.observer(loading, conn.cluster, k.Warmup),
+		sloObserver(in.slo, control.finish),
 	}
+	return events
 }
 
-// notifyOf is notify for an event without a value.
-func (r *Run) notifyOf(hook func(observer) func()) {
-	for _, o := range r.observers {
-		if f := hook(o); f != nil {
-			f()
-		}
-	}
-}
-
-// dial connects a lane, whose events also go to the observers.
-func (r *Run) dial(w loadgen.Wiring) (loadgen.Client, error) {
-	toLane := w.Event
-	w.Event = func(e record.Event) {
-		notify(r.observers, e, func(o observer) func(record.Event) { return o.event })
-		toLane(e)
-	}
-	return r.dialMembers(w)
-}
-
-// stopOnInterrupt makes the first signal stop the load, and the second cut the drain short.
-func (r *Run) stopOnInterrupt() (restore func()) {
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	done := make(chan struct{})
-	go func() {
-		for first := true; ; first = false {
-			select {
-			case <-done:
-				return
-			case <-signals:
-			}
-			if first {
-				signal.Ignore(syscall.SIGPIPE) // the output's reader may have ended too, and the record is not written yet
-				r.console.note("stopping: waiting for the last replies; press Ctrl-C again to exit now")
-				r.rig.Stop()
-			} else {
-				r.rig.Abort()
-			}
-		}
-	}()
-	return func() {
-		signal.Stop(signals)
-		close(done)
-	}
-}
-
-// limitMemory bounds a client that allocates faster than the rig's scheduled collections free.
-func limitMemory() {
-	if os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(2 << 30)
-	}
-}
-
-// collectEagerly keeps the analysis of a run from doubling the client's memory. Its data has
-// few pointers, so that collections are cheap.
-func collectEagerly() (restore func()) {
-	percent := debug.SetGCPercent(25)
-	runtime.GC()
-	return func() { debug.SetGCPercent(percent) }
+func (p *preparedRun) logSpace() logSpace {
+	return newLogSpace(p.cluster.conn, p.cluster.nodes, p.cluster.hosts, p.knobs.Config, p.script.allSteps())
 }

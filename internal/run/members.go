@@ -5,55 +5,54 @@ import (
 	"context"
 
 	"raftrig/internal/cluster"
+	"raftrig/internal/fault"
 	"raftrig/internal/fault/faultrun"
 	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
 
-// watchMembers makes every later status request also reveal changes of the membership.
-func (r *Run) watchMembers(context.Context) error {
-	if r.target.Roster == nil && r.script.allSteps().ChangesMembers() {
-		r.target.Roster = faultrun.NewRoster(cluster.Numbers(r.nodes), nil)
+// checkMembership refuses nodes that are not one cluster. It returns a note for the verdict if they
+// could not be shown to be one.
+func checkMembership(ctx context.Context, conn *connection, leaders *leadership, degraded bool) (note string, err error) {
+	report, err := conn.cluster.CheckMembership(ctx, leaders.nodes, cluster.ChangeTimeout)
+	if err != nil {
+		return "", err
 	}
-	r.changes = r.target.Roster.Watch(r.nodes, len(r.hosts))
-	r.cluster.OnStatus = r.changes.Note
-	return nil
+	note, err = report.Verdict(degraded)
+	if err != nil || cluster.LeaderAgreed(leaders.nodes) {
+		return note, err
+	}
+	return note, leaders.establish(ctx) // the check may have waited for an election
 }
 
-// dialMembers connects a lane, and hides the events that a spare or a removed node is down, or
-// that a new member is up.
-func (r *Run) dialMembers(w loadgen.Wiring) (loadgen.Client, error) {
-	pass := w.Event
-	var hidden uint64 // a bit for each node whose Down event was hidden
-	w.Event = func(e record.Event) {
-		switch bit := uint64(1) << uint(e.Node); {
-		case e.Kind == record.Down && !r.target.Roster.Has(e.Node):
-			hidden |= bit
-		case e.Kind == record.Up && hidden&bit != 0:
-			hidden &^= bit
-		default:
-			pass(e)
-		}
+// watchMembers makes every later status request also reveal changes of the membership. If the steps
+// change it, the target gets a roster that follows them.
+func watchMembers(conn *connection, nodes []loadgen.NodeStatus, steps fault.Script) *faultrun.MemberWatch {
+	t := conn.target
+	if t.Roster == nil && steps.ChangesMembers() {
+		t.Roster = faultrun.NewRoster(cluster.Numbers(nodes), nil)
 	}
-	return r.cluster.System.Dial(w)
+	watch := t.Roster.Watch(nodes, len(conn.hosts))
+	conn.cluster.OnStatus = watch.Note
+	return watch
 }
 
 // recordMembers records the nodes that the script has added, and the membership changes that it
-// has not made.
-func (r *Run) recordMembers(ctx context.Context, run *record.Run) {
+// has not made. It calls onJoined for each added node that answers.
+func recordMembers(ctx context.Context, run *record.Run, conn *connection, watch *faultrun.MemberWatch, onJoined func(node int)) {
 	for _, f := range run.Faults {
-		m := f.Membership
-		if m == nil || m.Added == 0 {
+		if f.Membership == nil || f.Membership.Added == 0 {
 			continue
 		}
-		n, host := loadgen.StatusOf(r.cluster.Ask(context.WithoutCancel(ctx)), m.Added), r.hosts[m.Added-1]
-		joined := record.Node{ID: m.Added, Addr: cmp.Or(n.Addr, host), Version: n.Version, Settings: secret.Settings(n.Settings), Build: n.Build}
+		added := f.Membership.Added
+		n := loadgen.StatusOf(conn.cluster.Ask(context.WithoutCancel(ctx)), added)
+		joined := record.Node{ID: added, Addr: cmp.Or(n.Addr, conn.hosts[added-1]), Version: n.Version, Settings: secret.Settings(n.Settings), Build: n.Build}
 		run.Cluster.Joined = append(run.Cluster.Joined, joined)
 		if n.Err == nil {
-			r.usage.addNode(m.Added, r.target.RunsHere(host))
+			onJoined(added)
 		}
 	}
-	_ = r.target.DescribeNodes(run.Cluster.Joined, len(r.hosts)) // it has succeeded before the run
-	run.Cluster.Unscripted = r.changes.Unscripted(run, r.target.Product.Form != nil)
+	_ = conn.target.DescribeNodes(run.Cluster.Joined, len(conn.hosts)) // it has succeeded before the run
+	run.Cluster.Unscripted = watch.Unscripted(run, conn.target.Product.Form != nil)
 }

@@ -10,26 +10,35 @@ import (
 	"raftrig/record"
 )
 
-// serveMetrics serves the live figures to Prometheus, on the address at which the nodes see this host.
-func (r *Run) serveMetrics(ctx context.Context) (observer, error) {
-	if r.knobs.MetricsPort == 0 {
-		return observer{}, nil
+// serveMetrics serves the live figures to Prometheus, on the address at which the node at nodeAddr
+// sees this host. It returns nil if port is 0. The server lasts until the cleanups run, so that the
+// finished record's results can be scraped too.
+func serveMetrics(ctx context.Context, port int, nodeAddr string, mode loadgen.Mode, console *console, cleanups *cleanupStack) (*metrics.Server, error) {
+	if port == 0 {
+		return nil, nil
 	}
-	own, err := sock.Own(r.nodes[0].Addr)
+	own, err := sock.Own(nodeAddr)
 	if err != nil {
-		return observer{}, err
+		return nil, err
 	}
-	server, err := metrics.Listen(own, r.knobs.MetricsPort, r.product, r.knobs.Mode.String())
+	server, err := metrics.Listen(own, port, console.product, mode.String())
 	if err != nil {
-		return observer{}, err
+		return nil, err
 	}
-	r.metrics = server
-	r.onClose(func() {
-		if server.Waits() && !r.console.json {
-			r.console.note("waiting for a final Prometheus scrape; Ctrl-C exits now")
+	cleanups.add(func() {
+		if server.Waits() && !console.json {
+			console.note("waiting for a final Prometheus scrape; Ctrl-C exits now")
 		}
 		server.Close(ctx)
 	})
+	return server, nil
+}
+
+// metricsObserver keeps a server's figures current. The server may be nil.
+func metricsObserver(server *metrics.Server) observer {
+	if server == nil {
+		return observer{}
+	}
 	return observer{
 		planned:  server.Run,
 		second:   server.Second,
@@ -42,8 +51,5 @@ func (r *Run) serveMetrics(ctx context.Context) (observer, error) {
 				server.Leader(0, 0)
 			}
 		},
-	}, nil
+	}
 }
-
-// publishMetrics serves the finished record's results until the run is closed.
-func (r *Run) publishMetrics(_ context.Context, run *record.Run) { r.metrics.Finish(run) }

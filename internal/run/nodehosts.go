@@ -3,30 +3,86 @@ package run
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
-	"os"
-	"slices"
 	"strconv"
-	"strings"
+
+	"golang.org/x/sys/unix"
 
 	"raftrig/internal/fault"
 	"raftrig/internal/host/cputime"
+	"raftrig/internal/run/target"
 	"raftrig/record"
 )
 
-// reachNodeHosts connects to the fleet if the nodes are on its hosts.
-func (r *Run) reachNodeHosts(context.Context) (err error) {
-	if r.target.OnFleet() {
-		r.nodeHosts, err = r.fleet()
-	}
-	return err
+// fleetDialer connects to the fleet process that has started this client. All calls return the same
+// connection, or the same error.
+type fleetDialer func() (*fault.Fleet, error)
+
+// nodeHosts reads the hosts on which the nodes run: this one, or those of a fleet.
+type nodeHosts struct {
+	product string
+	fleet   *fault.Fleet // nil if the nodes are not on a fleet
 }
 
-// askCounters asks each node's host for its counters. With a size, it instead measures the disks
-// there with syncs of so many bytes.
-func askCounters[T any](fleet *fault.Fleet, product string, size int) map[int]T {
-	return decodeAnswers[T](fleet.Ask(context.Background(), "counters", product, strconv.Itoa(size)))
+// reachNodeHosts connects to the fleet if the nodes are on its hosts.
+func reachNodeHosts(t *target.Target, dial fleetDialer) (nodeHosts, error) {
+	hosts := nodeHosts{product: t.Product.Name}
+	if !t.OnFleet() {
+		return hosts, nil
+	}
+	var err error
+	hosts.fleet, err = dial()
+	return hosts, err
+}
+
+func (h nodeHosts) remote() bool { return h.fleet != nil }
+
+// remoteCounters returns the counters of each node's host on a fleet, by node.
+func (h nodeHosts) remoteCounters(ctx context.Context) map[int]cputime.Counters {
+	return decodeAnswers[cputime.Counters](h.fleet.Ask(ctx, "counters", h.product, "0"))
+}
+
+// remoteRooms returns the free memory and disk space of each node's host on a fleet, by node.
+func (h nodeHosts) remoteRooms(ctx context.Context) map[int]cputime.Room {
+	return decodeAnswers[cputime.Room](h.fleet.Ask(ctx, "room", h.product))
+}
+
+// disks measures the disk under each node's log with syncs of size bytes.
+func (h nodeHosts) disks(size int) map[int]record.Disk {
+	if !h.remote() {
+		return cputime.Disks(h.product, size)
+	}
+	// Given a size, the fleet's request for counters measures the disks instead.
+	answers := h.fleet.Ask(context.Background(), "counters", h.product, strconv.Itoa(size))
+	disks := map[int]record.Disk{}
+	for _, ofHost := range decodeAnswers[map[int]record.Disk](answers) {
+		maps.Copy(disks, ofHost)
+	}
+	return disks
+}
+
+// logRoomReader returns a function that reads the free space under each node's log.
+func (h nodeHosts) logRoomReader(ctx context.Context) func() map[int]cputime.NodeRoom {
+	if h.remote() {
+		return func() map[int]cputime.NodeRoom {
+			nodes := map[int]cputime.NodeRoom{}
+			for _, room := range h.remoteRooms(ctx) {
+				maps.Copy(nodes, room.Nodes)
+			}
+			return nodes
+		}
+	}
+	nodes := cputime.ReadRoom(h.product).Nodes // too slow to repeat during the load
+	return func() map[int]cputime.NodeRoom {
+		for id, n := range nodes {
+			var fsys unix.Statfs_t
+			if unix.Statfs(n.Dir, &fsys) == nil {
+				n.FreeBytes = int64(fsys.Bavail) * fsys.Bsize
+				nodes[id] = n
+			}
+		}
+		return nodes
+	}
 }
 
 // decodeAnswers decodes the JSON that each node's host has printed, and omits what is malformed.
@@ -39,48 +95,4 @@ func decodeAnswers[T any](texts map[int]string) map[int]T {
 		}
 	}
 	return all
-}
-
-// measureDisks records how long a sync takes under the logs of synced nodes; see host.Disks. It
-// refuses a cluster whose syncs are too fast to reach a disk, unless raftrig has chosen that disk.
-func (r *Run) measureDisks(context.Context) error {
-	k := r.knobs
-	// A round of the random search, which has neither a warm-up nor -min-sync, may keep its logs in
-	// memory. A power failure requires simulated disks.
-	simulated := r.script != nil && k.MinSync == 0 && k.Warmup == 0 || r.script.allSteps().Has(fault.PowerOff)
-	if r.base.Cluster.Durable != record.Synced || r.emulation.delaysSyncs() || simulated {
-		return nil
-	}
-	disks := map[int]record.Disk{}
-	if r.nodeHosts == nil {
-		disks = cputime.Disks(r.product, k.MeanSize())
-	} else {
-		for _, ofHost := range askCounters[map[int]record.Disk](r.nodeHosts, r.product, k.MeanSize()) {
-			maps.Copy(disks, ofHost)
-		}
-	}
-	for i, n := range r.base.Cluster.Nodes {
-		d, known := disks[n.ID]
-		fast := d.P50US < float64(k.MinSync.Nanoseconds())/1e3
-		if fast && n.Err == "" && r.onTemporaryDisks() {
-			r.base.Cluster.SyncsInMemory = true
-			continue
-		}
-		if !known {
-			continue
-		}
-		r.base.Cluster.Nodes[i].Disk = &d
-		if fast {
-			return fmt.Errorf("node %d is not synced: %s takes %.1f us for it (limit %v), which is too fast for a disk: start with DATA_DIR=DIR on a disk, or emulate one with SYNC_LATENCY=1ms (FLAGS='-min-sync 0' if it is one)",
-				n.ID, d.Dir, d.P50US, k.MinSync)
-		}
-	}
-	return nil
-}
-
-// onTemporaryDisks reports whether the logs are in the folders of a private fleet, which are in
-// memory. Only such a fleet has run/.env.
-func (r *Run) onTemporaryDisks() bool {
-	_, err := os.Stat("run/.env")
-	return err == nil && !slices.ContainsFunc(r.base.Cluster.Options, func(o string) bool { return strings.HasPrefix(o, "DATA_DIR=") })
 }

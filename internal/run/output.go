@@ -2,11 +2,13 @@ package run
 
 import (
 	"cmp"
-	"context"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/system/owned"
@@ -19,49 +21,54 @@ import (
 // if the client has crashed.
 const PartialSuffix = ".partial.json"
 
-// output holds the files that are written during the load.
+// output is where a run's files go. It writes those that grow during the load: the partial record
+// and the HdrHistogram interval log.
 type output struct {
-	partial string // path of the partial record
-	hlog    *os.File
-	log     *record.HLog // nil without -hdr-out
-	logged  time.Time    // end of the last interval in log
-	err     error        // the first failure, which does not stop the run
+	dir       string // of the record
+	hdrPrefix string // of the HdrHistogram files; empty for none
+	partial   string // path of the partial record
+	limits    loadgen.Limits
 
-	evidence string // of violated watch and lease guarantees, for Write
+	hlog   *os.File
+	log    *record.HLog // nil without hdrPrefix
+	logged time.Time    // end of the last interval in log
+	err    error        // the first failure, which does not stop the run
 }
 
 // openOutput writes to each of the run's destinations, so that a folder that cannot be written or
-// a full disk is found before the load.
-func (r *Run) openOutput(context.Context) (observer, error) {
-	k := r.knobs
+// a full disk is found before the load. base becomes the first partial record.
+func openOutput(k *knobs.Knobs, base record.Run, cleanups *cleanupStack) (*output, error) {
 	if err := os.MkdirAll(k.Out, 0o755); err != nil {
-		return observer{}, fmt.Errorf("OUT: %w", err)
+		return nil, fmt.Errorf("OUT: %w", err)
 	}
 	if k.HDROut != "" {
 		if err := owned.CheckHistograms(k.HDROut); err != nil {
-			return observer{}, fmt.Errorf("HDR_OUT: %w", err)
+			return nil, fmt.Errorf("HDR_OUT: %w", err)
 		}
 	}
-	empty := r.base
-	empty.Knobs.Mode, empty.Knobs.Rate, empty.Knobs.Threads = k.Mode.String(), k.Rate, k.Threads
-	empty.Knobs.RampTo = knobs.Offered(k.Config).RampTo
-	empty.Verdict.Reasons = []record.Reason{{Code: "interrupted", Text: "the client exited before anything was recorded"}}
-	o := &output{partial: filepath.Join(k.Out, record.FileName(&empty)+PartialSuffix)}
-	if err := record.Write(o.partial, &empty); err != nil {
-		return observer{}, fmt.Errorf("OUT: %w: free some space or choose another folder", err)
+	base.Knobs.Mode, base.Knobs.Rate, base.Knobs.Threads = k.Mode.String(), k.Rate, k.Threads
+	base.Knobs.RampTo = knobs.Offered(k.Config).RampTo
+	base.Verdict.Reasons = []record.Reason{{Code: "interrupted", Text: "the client exited before anything was recorded"}}
+	o := &output{dir: k.Out, hdrPrefix: k.HDROut, partial: filepath.Join(k.Out, record.FileName(&base)+PartialSuffix), limits: k.Limits}
+	if err := record.Write(o.partial, &base); err != nil {
+		return nil, fmt.Errorf("OUT: %w: free some space or choose another folder", err)
 	}
-	r.output = o
-	r.onClose(o.close)
-	if err := o.openLog(k.HDROut); err != nil {
-		return observer{}, fmt.Errorf("HDR_OUT: %w: free some space or choose another prefix", err)
+	cleanups.add(o.close)
+	if err := o.openLog(o.hdrPrefix); err != nil {
+		return nil, fmt.Errorf("HDR_OUT: %w: free some space or choose another prefix", err)
 	}
-	return observer{interval: o.interval, checkpoint: func(run *record.Run) {
-		run.Verdict = record.Verdict{Limits: k.Limits.Map(), Reasons: []record.Reason{{
-			Code: "interrupted", Text: "the client exited unexpectedly: this is a partial record",
-		}}}
-		redact.Learned(run)
-		o.err = cmp.Or(o.err, record.Write(o.partial, run))
-	}}, nil
+	return o, nil
+}
+
+func (o *output) observer() observer { return observer{interval: o.interval, checkpoint: o.checkpoint} }
+
+// checkpoint replaces the partial record. Its verdict is for the only case in which it is read: a crash.
+func (o *output) checkpoint(run *record.Run) {
+	run.Verdict = record.Verdict{Limits: o.limits.Map(), Reasons: []record.Reason{{
+		Code: "interrupted", Text: "the client exited unexpectedly: this is a partial record",
+	}}}
+	redact.Learned(run)
+	o.err = cmp.Or(o.err, record.Write(o.partial, run))
 }
 
 // openLog creates the HdrHistogram interval log, unless prefix is empty.
@@ -93,6 +100,31 @@ func (o *output) interval(from, to time.Time, h loadgen.Histograms) {
 			o.err = o.log.Write(x.tag, from, to, x.h)
 		}
 	}
+}
+
+// finishHDR writes the percentile table and completes the interval log, if the run has them.
+func (o *output) finishHDR(run *record.Run, latency *loadgen.Histogram) error {
+	if o.hdrPrefix == "" {
+		return nil
+	}
+	unacknowledged, atLeastNS := run.Latency.Beyond, int64(run.Latency.BeyondUS*1e3)
+	err := writeFile(o.hdrPrefix+".hgrm", func(w io.Writer) error {
+		return record.WriteHGRM(w, latency, unacknowledged, atLeastNS)
+	})
+	if unacknowledged > 0 {
+		// The format has no place for unacknowledged requests, so they form a last interval.
+		h := hdrhistogram.New(1, max(2, atLeastNS), 3)
+		err = cmp.Or(err, h.RecordValues(atLeastNS, unacknowledged))
+		from := run.Started.Add(time.Duration(run.Knobs.WarmupS * 1e9))
+		if o.logged.After(from) {
+			from = o.logged
+		}
+		o.interval(from, from.Add(time.Second), loadgen.Histograms{Latency: h, Service: h, Lag: hdrhistogram.New(1, 2, 3)})
+		err = cmp.Or(err, o.err)
+	}
+	err = cmp.Or(err, o.hlog.Close())
+	o.hlog = nil
+	return err
 }
 
 // close removes the partial record. A finished run has its record, and one that did not start has

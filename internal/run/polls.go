@@ -2,7 +2,6 @@ package run
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -35,15 +34,13 @@ type polls struct {
 	stalls  *safety.Monitor // nil in fault runs, where stalls are intended
 }
 
-func (r *Run) startPolls(context.Context) (observer, error) {
-	length, findStalls := r.knobs.Warmup+r.knobs.Measure, r.script == nil
-	if r.knobs.Groups > 1 { // the status of every group would be a large part of an idle cluster's cost
+// startPolls begins the polls that suit the load. A script causes stalls on purpose.
+func startPolls(sys loadgen.System, nodes []loadgen.NodeStatus, load loadgen.Config, scripted bool, changes *faultrun.MemberWatch) *polls {
+	length, findStalls := load.Warmup+load.Measure, !scripted
+	if load.Groups > 1 { // the status of every group would be a large part of an idle cluster's cost
 		length, findStalls = 0, false
 	}
-	p := newPolls(r.cluster.System, r.nodes, length, findStalls, r.changes)
-	r.polls = p
-	r.onClose(p.stop)
-	return observer{begin: p.begin, interval: p.interval, annotate: p.addEvents}, nil
+	return newPolls(sys, nodes, length, findStalls, changes)
 }
 
 // newPolls begins to poll, unless the run is short and its stalls do not matter. nodes is the
@@ -62,6 +59,10 @@ func newPolls(sys loadgen.System, nodes []loadgen.NodeStatus, length time.Durati
 		p.poller.Start()
 	}
 	return p
+}
+
+func (p *polls) observer() observer {
+	return observer{begin: p.begin, interval: p.interval, annotate: p.addEvents}
 }
 
 func (p *polls) stop() { p.poller.Stop() }
@@ -140,9 +141,8 @@ func addEvents(run *record.Run, events []record.Event) {
 	slices.SortStableFunc(run.Events, func(a, b record.Event) int { return cmp.Compare(a.AtS, b.AtS) })
 }
 
-// recordPolls records the nodes' stalls, and what snapshots and compactions have cost.
-func (r *Run) recordPolls(_ context.Context, run *record.Run) {
-	p := r.polls
+// record records the nodes' stalls, and what snapshots and compactions have cost.
+func (p *polls) record(run *record.Run) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stalls != nil {

@@ -54,7 +54,7 @@ func TestFrozenFollower(t *testing.T) {
 		l := newPolls(c, c.Status(t.Context()), 6*time.Second, true, nil)
 		time.Sleep(6*time.Second + time.Millisecond)
 		l.stop()
-		(&Run{polls: l}).recordPolls(t.Context(), run)
+		l.record(run)
 		notes := loadgen.Judge(run, loadgen.DefaultLimits()).Notes
 		if len(notes) != 1 || !strings.HasPrefix(notes[0], "node 3 did not respond for 2.3 to 3.5 s, first seen 2.1 s into the run") {
 			t.Errorf("%q", notes)

@@ -14,16 +14,39 @@ import (
 	"raftrig/loadgen"
 )
 
-// preload writes every key once, if that is wanted, and waits for the followers.
-func (r *Run) preload(ctx context.Context) error {
-	if !r.knobs.WantPreload {
-		return nil
+// preloadKeys writes every key of the load once. It then waits for the followers, and establishes
+// the leader again.
+func preloadKeys(ctx context.Context, conn *connection, leaders *leadership, load loadgen.Config, console *console) error {
+	product, sys := conn.target.Product, conn.cluster.System
+	if product.Purge != nil {
+		bounded, cancel := context.WithTimeout(ctx, target.AdminTimeout)
+		defer cancel()
+		if err := product.Purge(bounded, sys); err != nil {
+			return fmt.Errorf("preload: %w", err)
+		}
 	}
-	if err := r.writeEveryKey(ctx); err != nil {
+	began := time.Now()
+	load.First = firstWrite(began)
+	defer terminal.Begin("preload")()
+	report := func(written int64) {
+		terminal.Show(terminal.Status{Text: "preload", Done: float64(written), Total: float64(load.Keys), Figures: []string{fmt.Sprintf("%d of %d keys", written, load.Keys)}})
+		if terminal.Live() && written < load.Keys {
+			return
+		}
+		console.line(fmt.Sprintf("preload: %d of %d keys (%d%%), %.1f MiB in %.1f s",
+			written, load.Keys, 100*written/load.Keys, float64(written)*float64(load.MeanSize())/(1<<20), time.Since(began).Seconds()))
+	}
+	dial := func(w loadgen.Wiring) (loadgen.Client, error) {
+		w.Conns = min(w.Slots, product.MaxConns)
+		return sys.Dial(w)
+	}
+	if err := preload.Run(ctx, dial, load, preloadSlots(product, load.Foreign), report); err != nil {
 		return err
 	}
-	r.knobs.Preloaded = true
-	return r.reserve(ctx, r.console.note) // less room is left now
+	report(load.Keys)
+	time.Sleep(time.Millisecond) // firstWrite must move past the preload's numbers
+	awaitFollowers(ctx, conn.cluster, faultrun.Limit(load.StateBytes()))
+	return leaders.establish(ctx)
 }
 
 // preloadSlots returns how many writes of a preload may be outstanding.
@@ -34,41 +57,13 @@ func preloadSlots(p loadgen.Product, foreign bool) int {
 	return min(preload.Pipelined, cmp.Or(p.MaxInflight, preload.Pipelined))
 }
 
-func (r *Run) writeEveryKey(ctx context.Context) error {
-	k := r.knobs
-	if purge := r.target.Product.Purge; purge != nil {
-		bounded, cancel := context.WithTimeout(ctx, target.AdminTimeout)
-		defer cancel()
-		if err := purge(bounded, r.cluster.System); err != nil {
-			return fmt.Errorf("preload: %w", err)
-		}
-	}
-	began, config := time.Now(), k.Config
-	config.First = firstWrite(began)
-	defer terminal.Begin("preload")()
-	report := func(written int64) {
-		terminal.Show(terminal.Status{Text: "preload", Done: float64(written), Total: float64(k.Keys), Figures: []string{fmt.Sprintf("%d of %d keys", written, k.Keys)}})
-		if terminal.Live() && written < k.Keys {
-			return
-		}
-		r.console.line(fmt.Sprintf("preload: %d of %d keys (%d%%), %.1f MiB in %.1f s",
-			written, k.Keys, 100*written/k.Keys, float64(written)*float64(k.MeanSize())/(1<<20), time.Since(began).Seconds()))
-	}
-	dial := func(w loadgen.Wiring) (loadgen.Client, error) {
-		w.Conns = min(w.Slots, r.target.Product.MaxConns)
-		return r.cluster.System.Dial(w)
-	}
-	if err := preload.Run(ctx, dial, config, preloadSlots(r.target.Product, config.Foreign), report); err != nil {
-		return err
-	}
-	report(k.Keys)
-	time.Sleep(time.Millisecond) // firstWrite must move past the preload's numbers
-	var index uint64             // the leader's, when one is first seen
-	r.cluster.Await(ctx, faultrun.Limit(k.StateBytes()), func(nodes []loadgen.NodeStatus) bool {
-		if l := loadgen.Leading(nodes); l != nil && index == 0 {
-			index = l.Applied
+// awaitFollowers waits until all nodes have applied what the leader had when one was first seen.
+func awaitFollowers(ctx context.Context, c *cluster.Cluster, limit time.Duration) {
+	var index uint64
+	c.Await(ctx, limit, func(nodes []loadgen.NodeStatus) bool {
+		if leader := loadgen.Leading(nodes); leader != nil && index == 0 {
+			index = leader.Applied
 		}
 		return cluster.CaughtUpTo(nodes, index)
 	})
-	return r.awaitLeader(ctx)
 }

@@ -2,233 +2,313 @@ package run
 
 import (
 	"context"
-	"slices"
+	"sync"
 	"time"
 
-	"raftrig/internal/host/cpuidle"
+	"raftrig/internal/fault"
+	"raftrig/internal/fault/faultrun"
 	"raftrig/internal/host/hostlock"
-	"raftrig/internal/host/started"
+	"raftrig/internal/option/knobs"
 	"raftrig/internal/render/terminal"
-	"raftrig/internal/run/placement"
-	"raftrig/internal/run/safety"
 	"raftrig/internal/run/target"
 	"raftrig/internal/system/cores"
-	"raftrig/internal/text/hint"
-	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
-	"raftrig/record"
 )
 
-// preparation lists the steps before the load. The first that fails refuses the run.
-var preparation = []func(*Run, context.Context) error{
-	// The command line and this host.
-	(*Run).resolveKnobs,
-	(*Run).adoptExisting, // before findHosts, because it may change which servers are the nodes
-	(*Run).findHosts,
-	(*Run).findEmulation,
-	(*Run).readScript,
-	(*Run).findInjector,
-	(*Run).lockHost,
-
-	// The cluster.
-	(*Run).connect,
-	(*Run).awaitLeader,
-	(*Run).checkApply,
-	(*Run).checkScript,
-	(*Run).testClient,
-	(*Run).checkMembership, // after testClient, which names the mistakes of a description
-	(*Run).chooseReaders,
-	(*Run).checkStateFits,
-	(*Run).reserveStorage,
-	(*Run).preload,
-	(*Run).checkDurability,
-	(*Run).reachNodeHosts,
-	(*Run).warmCompilers,
-	(*Run).awaitQuiescence, // after the last step that writes to every group
-	(*Run).gatherClients,
-
-	// From here on, r.nodes is the status from which the run starts.
-	(*Run).watchMembers,
-	(*Run).beginRecord,
-	(*Run).checkLogSpace,
-	(*Run).measureDisks,
-	(*Run).markLogs,
-	(*Run).numberWrites,
-	(*Run).allowSettling,
-	(*Run).assignClients, // after the last change to the Config that the other clients need
-	(*Run).placeLanes,    // late, so that the servers' start no longer counts as load on the host
+// preparedRun is a run whose load can begin: the host is locked, the cluster is in the state to be
+// measured, and the knobs no longer change.
+type preparedRun struct {
+	console *console
+	knobs   *knobs.Knobs
+	// load is the knobs' Config with the time by which the warm-up may be extended.
+	load      loadgen.Config
+	script    *script // nil without -faults
+	emulation *emulation
+	cluster   *readyCluster
+	clients   *clients
+	lanes     *lanes
+	// members notes changes of the membership in every status that the run requests.
+	members     *faultrun.MemberWatch
+	logs        serverLogs
+	description *description
 }
 
-// Prepare checks everything that can be checked before the first measured request, and preloads
-// and warms up the cluster.
-func (r *Run) Prepare(ctx context.Context) error {
-	for _, step := range preparation {
-		if err := step(r, ctx); ctx.Err() != nil {
-			return ErrInterrupted
-		} else if err != nil {
-			r.console.refusal(err)
-			return err
-		}
+// runPlan is what follows from the command line and the environment, without the nodes' status.
+type runPlan struct {
+	hosts     []string // of all nodes, spares included
+	emulation *emulation
+	script    *script // nil without -faults
+}
+
+// vetting is what the checks of the cluster have found, apart from reasons to refuse the run.
+type vetting struct {
+	// membershipNote is empty if the nodes were shown to be one cluster.
+	membershipNote string
+	// readerTrips are the round trips to the nodes that serve reads, unless only the leader does.
+	readerTrips map[int]time.Duration
+}
+
+// readyCluster is a cluster in the state to be measured.
+type readyCluster struct {
+	conn *connection
+	// nodes is the members' status from which the load starts.
+	nodes     []loadgen.NodeStatus
+	hosts     nodeHosts
+	compilers *compilers
+}
+
+// prepare checks everything that can be checked before the first measured request, and preloads
+// and warms up the cluster. The first step that fails refuses the run.
+func prepare(ctx context.Context, o Options, cleanups *cleanupStack) (*preparedRun, error) {
+	p := preparer{options: o, console: newConsole(o), fleet: sync.OnceValues(fault.ByFleet), cleanups: cleanups}
+	prepared, err := p.prepare(ctx)
+	if err := orInterrupted(ctx, err); err != nil {
+		p.console.refusal(err)
+		return nil, err
 	}
-	return nil
+	return prepared, nil
 }
 
-func (r *Run) resolveKnobs(ctx context.Context) error {
-	clients := len(r.options.Clients)
+// orInterrupted returns ErrInterrupted if ctx has ended, and otherwise a step's error. It follows every
+// step that may wait, because an interrupted step can fail for a misleading reason or appear to succeed.
+func orInterrupted(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return ErrInterrupted
+	}
+	return err
+}
+
+// preparer holds the inputs that the stages of the preparation share. Their results are return values.
+type preparer struct {
+	options  Options
+	console  *console
+	fleet    fleetDialer
+	cleanups *cleanupStack
+}
+
+func (p preparer) prepare(ctx context.Context) (*preparedRun, error) {
+	k := p.options.Knobs
+	plan, err := p.plan(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := orInterrupted(ctx, p.lockHost(ctx)); err != nil {
+		return nil, err
+	}
+	conn, err := connect(ctx, p.options.Target, plan.hosts)
+	if err != nil {
+		return nil, err
+	}
+	p.cleanups.add(func() { conn.closeAfterLoad(k.Config, p.console) })
+	if ctx.Err() != nil {
+		return nil, ErrInterrupted
+	}
+
+	leaders := &leadership{conn: conn, knobs: k, console: p.console}
+	vetted, err := p.vetCluster(ctx, plan, conn, leaders)
+	if err != nil {
+		return nil, err
+	}
+	ready, err := p.warmCluster(ctx, plan, conn, leaders)
+	if err != nil {
+		return nil, err
+	}
+	clients, err := gatherClients(ctx, p.options.Clients, p.fleet, p.cleanups)
+	if err := orInterrupted(ctx, err); err != nil {
+		return nil, err
+	}
+	return p.finish(ctx, plan, vetted, ready, clients)
+}
+
+// plan interprets the command line, and refuses what this host cannot do.
+func (p preparer) plan(ctx context.Context) (runPlan, error) {
+	t, k := p.options.Target, p.options.Knobs
+	if err := orInterrupted(ctx, resolveKnobs(ctx, k, t, len(p.options.Clients))); err != nil {
+		return runPlan{}, err
+	}
+	p.cleanups.add(terminal.Begin("preparing the run"))
+	// Adopting a cluster may change which servers are its nodes, so the hosts are read after it.
+	if err := orInterrupted(ctx, adoptExisting(ctx, t, k, p.console.note)); err != nil {
+		return runPlan{}, err
+	}
+	hosts, err := t.Hosts(ctx)
+	if err := orInterrupted(ctx, err); err != nil {
+		return runPlan{}, err
+	}
+	if err := t.CheckNonVoters(k.Leader); err != nil {
+		return runPlan{}, err
+	}
+	emulation, err := openEmulation()
+	if err != nil {
+		return runPlan{}, err
+	}
+	script, err := readScript(k, len(hosts), emulation.zones(len(hosts), t.Zones()))
+	if err != nil {
+		return runPlan{}, err
+	}
+	if err := orInterrupted(ctx, script.findInjector(ctx, p.fleet, p.cleanups)); err != nil {
+		return runPlan{}, err
+	}
+	return runPlan{hosts: hosts, emulation: emulation, script: script}, nil
+}
+
+// resolveKnobs interprets the knobs for a run that so many clients share.
+func resolveKnobs(ctx context.Context, k *knobs.Knobs, t *target.Target, clients int) error {
 	// A later step reports an error in the hosts.
-	if hosts, err := r.target.Hosts(ctx); err == nil && r.target.OnFleet() && r.target.ServersHere(hosts) == 0 {
-		r.knobs.DefaultLanesFor(cores.Available(), clients)
+	if hosts, err := t.Hosts(ctx); err == nil && t.OnFleet() && t.ServersHere(hosts) == 0 {
+		k.DefaultLanesFor(cores.Available(), clients)
 	}
-	if err := r.knobs.ShareAmong(clients); err != nil {
+	if err := k.ShareAmong(clients); err != nil {
 		return err
 	}
-	if err := r.knobs.Resolve(); err != nil {
-		return err
-	}
-	r.onClose(terminal.Begin("preparing the run"))
-	return nil
+	return k.Resolve()
 }
 
-func (r *Run) findHosts(ctx context.Context) (err error) {
-	if r.hosts, err = r.target.Hosts(ctx); err != nil {
-		return err
-	}
-	return r.target.CheckNonVoters(r.knobs.Leader)
-}
-
-func (r *Run) lockHost(ctx context.Context) error {
+// lockHost waits until no other run on this host would disturb this one.
+func (p preparer) lockHost(ctx context.Context) error {
 	take := hostlock.Take
-	if r.knobs.Untimed && !r.target.OnFleet() { // on a fleet, another run would use the same nodes
+	if p.options.Knobs.Untimed && !p.options.Target.OnFleet() { // on a fleet, another run would use the same nodes
 		take = hostlock.TakeUntimed
 	}
-	unlock, err := take(ctx, r.options.LockDir, r.console.noteWait)
-	if err == nil {
-		r.onClose(unlock)
-	}
-	return err
-}
-
-func (r *Run) connect(ctx context.Context) (err error) {
-	if r.cluster, err = r.target.Open(ctx); err != nil {
+	unlock, err := take(ctx, p.options.LockDir, p.console.noteWait)
+	if err != nil {
 		return err
 	}
-	r.can = loadgen.CapabilitiesOf(r.cluster.System)
-	r.onClose(func() {
-		// Only a workload, or a run on an existing cluster, leaves something behind if that fails.
-		if err := r.cluster.System.Close(); err != nil && (r.knobs.Workload != "" || r.knobs.Foreign) {
-			r.console.note(err.Error())
+	p.cleanups.add(unlock)
+	return nil
+}
+
+// vetCluster waits for a leader, and refuses a cluster on which the run cannot work.
+func (p preparer) vetCluster(ctx context.Context, plan runPlan, conn *connection, leaders *leadership) (vetting, error) {
+	k := p.options.Knobs
+	if err := orInterrupted(ctx, leaders.establish(ctx)); err != nil {
+		return vetting{}, err
+	}
+	if err := sameApply(leaders.nodes, k.WantApply); err != nil {
+		return vetting{}, err
+	}
+	if err := plan.script.fitTo(conn, leaders.nodes, plan.emulation.conditions, &k.Config); err != nil {
+		return vetting{}, err
+	}
+	// The self-test names the mistakes in a server's description, which would also fail the membership check.
+	if err := orInterrupted(ctx, conn.selfTest(ctx, k.Config, wantsProbe(k, conn))); err != nil {
+		return vetting{}, err
+	}
+	membershipNote, err := checkMembership(ctx, conn, leaders, k.Degraded)
+	if err := orInterrupted(ctx, err); err != nil {
+		return vetting{}, err
+	}
+	readerTrips, err := chooseReaders(ctx, conn.cluster.System, leaders.nodes, &k.Config, p.console.note)
+	if err := orInterrupted(ctx, err); err != nil {
+		return vetting{}, err
+	}
+	if k.WantPreload {
+		err := checkStateFits(ctx, conn.target, p.fleet, plan.script.allSteps(), k.StateBytes())
+		if err := orInterrupted(ctx, err); err != nil {
+			return vetting{}, err
 		}
-	})
-	return nil
+	}
+	k.Preload = k.WantPreload // the reservation must include it
+	if err := orInterrupted(ctx, conn.reserve(ctx, k.Config, p.console.note)); err != nil {
+		return vetting{}, err
+	}
+	return vetting{membershipNote: membershipNote, readerTrips: readerTrips}, nil
 }
 
-func (r *Run) testClient(ctx context.Context) error {
-	if r.can.Safety.SelfTest == nil {
-		return nil
-	}
-	config := r.knobs.Config
-	if r.wantsProbe() {
-		config.Conns += safety.ProbeConns
-	}
-	return r.can.Safety.SelfTest(ctx, config)
-}
-
-// reserveStorage checks the run against the cluster's storage, if the product can.
-func (r *Run) reserveStorage(ctx context.Context) error {
-	r.knobs.Preload = r.knobs.WantPreload
-	return r.reserve(ctx, r.console.note)
-}
-
-func (r *Run) reserve(ctx context.Context, note func(string)) error {
-	if r.can.Storage.Reserver == nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, target.AdminTimeout)
-	defer cancel()
-	estimate, err := r.can.Storage.Reserver.Reserve(ctx, r.knobs.Config)
-	if estimate != "" {
-		note(estimate)
-	}
-	return err
-}
-
-func (r *Run) checkDurability(context.Context) error {
-	want, have := r.knobs.WantDurable, r.target.Reported(r.nodes).Durable
-	if want != "" && have == "" && r.target.Reported(r.nodes).Setting(record.Profile) == record.Custom {
-		r.console.note("warning: DURABLE=" + want + " was not checked, because the nodes have settings that raftrig cannot read: move them to SERVER_CONFIG")
-	}
-	if want != "" && have != "" && want != have {
-		if r.target.Reported(r.nodes).Setting(started.ConfigHash) != "" {
-			return loadgen.Usagef("the nodes run with DURABLE=%s, not %s: give DURABLE=%[1]s, or change how SERVER_CONFIG syncs and start them with DURABLE=%[2]s", have, want)
+// warmCluster applies the loads that precede the measured one: the preload and the JIT warm-up.
+func (p preparer) warmCluster(ctx context.Context, plan runPlan, conn *connection, leaders *leadership) (*readyCluster, error) {
+	k := p.options.Knobs
+	if k.WantPreload {
+		if err := preloadKeys(ctx, conn, leaders, k.Config, p.console); err != nil {
+			return nil, err
 		}
-		if slices.Contains(r.target.Reported(r.nodes).Options, "DURABLE="+want) { // a restart would change nothing
-			return loadgen.Usagef("the nodes run with DURABLE=%s, not %s: remove what overrides it from SERVER_FLAGS or the environment, and start them again", have, want)
+		k.Preloaded = true
+		// The preload has used up some of the storage.
+		if err := orInterrupted(ctx, conn.reserve(ctx, k.Config, p.console.note)); err != nil {
+			return nil, err
 		}
-		return loadgen.Usagef("the nodes run with DURABLE=%s, not %s: run %s DURABLE=%[2]s", have, want, hint.Command("stop up"))
 	}
-	return nil
+	if err := checkDurability(conn.target.Reported(leaders.nodes), k.WantDurable, p.console.note); err != nil {
+		return nil, err
+	}
+	hosts, err := reachNodeHosts(conn.target, p.fleet)
+	if err := orInterrupted(ctx, err); err != nil {
+		return nil, err
+	}
+	compilers := newCompilers(leaders.nodes, k.StillWarm)
+	if k.Settle && compilers.undecided() {
+		warmer := jitWarmer{
+			conn: conn, leaders: leaders, console: p.console, load: k.Config, wantLeader: k.Leader, conditions: plan.emulation.conditions,
+			space: newLogSpace(conn, leaders.nodes, hosts, k.Config, plan.script.allSteps()),
+		}
+		compilers.result, err = warmer.run(ctx)
+		if err := orInterrupted(ctx, err); err != nil {
+			return nil, err
+		}
+	}
+	// Both loads write to every Raft group, so idle groups can quiesce only now.
+	if err := orInterrupted(ctx, awaitQuiescence(ctx, leaders, k.Config, p.console.note)); err != nil {
+		return nil, err
+	}
+	return &readyCluster{conn: conn, nodes: leaders.nodes, hosts: hosts, compilers: compilers}, nil
 }
 
-// beginRecord describes the cluster as the run finds it.
-func (r *Run) beginRecord(context.Context) (err error) {
-	r.base = record.Run{Schema: record.Schema, Product: r.product, Started: time.Now(), Script: r.script.text()}
-	c := &r.base.Cluster
-	if *c, err = r.target.Describe(r.nodes, len(r.hosts)); err != nil {
-		return err
+// finish describes the state from which the load starts, and makes the last changes to the knobs.
+func (p preparer) finish(ctx context.Context, plan runPlan, vetted vetting, ready *readyCluster, clients *clients) (*preparedRun, error) {
+	k, conn, nodes := p.options.Knobs, ready.conn, ready.nodes
+	members := watchMembers(conn, nodes, plan.script.allSteps())
+	description, err := describe(conn.target, len(conn.hosts), nodes, k, p.options.ProductFlags(), plan.script, plan.emulation.conditions)
+	if err != nil {
+		return nil, err
 	}
-	if len(r.hosts) > len(r.nodes) {
-		c.Addresses = len(r.hosts)
+	description.readerTrips, description.membershipNote = vetted.readerTrips, vetted.membershipNote
+	base := &description.base
+	noteTrafficCost(base.Cluster, k.Config, p.console.note)
+	space := newLogSpace(conn, nodes, ready.hosts, k.Config, plan.script.allSteps())
+	if err := orInterrupted(ctx, space.checkOpenLoop()); err != nil {
+		return nil, err
 	}
-	if r.knobs.WantPreload {
-		c.StateBytes = r.knobs.StateBytes()
+	if !plan.emulation.delaysSyncs() && !usesSimulatedDisks(plan.script, k.MinSync, k.Warmup) {
+		if err := orInterrupted(ctx, measureDisks(&base.Cluster, ready.hosts, k.MeanSize(), k.MinSync)); err != nil {
+			return nil, err
+		}
 	}
-	if leader := loadgen.Leading(r.nodes); leader != nil {
-		r.base.AppliedBefore = leader.Count
+	existing := conn.target.IsExisting(nodes)
+	logs := newServerLogs(p.fleet, p.options.LockDir, plan.script.injects())
+	if !existing {
+		logs.mark(ctx)
 	}
-	r.base.Environment = record.HostEnvironment()
-	r.base.Knobs.Product = secret.Settings(r.options.ProductFlags())
-	r.noteTrafficCost()
-	r.base.Conditions = r.emulation.conditions
-	return nil
-}
+	if ctx.Err() != nil {
+		return nil, ErrInterrupted
+	}
 
-// noteTrafficCost prints the cost of an open loop's cross-zone traffic before it is incurred.
-func (r *Run) noteTrafficCost() {
-	k := r.knobs
-	if k.Mode != loadgen.Open {
-		return
+	k.First = firstWrite(base.Started)
+	if !conn.canCheckHistory(k.Config) {
+		k.History = loadgen.NoHistory
 	}
-	length := k.Warmup + k.Measure
-	if text := r.base.Cluster.TrafficCost(k.Scheduled(0, length)/length.Seconds()*(1-k.Reads), k.MeanSize()); text != "" {
-		r.console.note(text)
+	var spareWarmup time.Duration
+	if k.Settle && !existing { // an existing cluster gets no more load than the run has announced
+		spareWarmup = longestSpareWarmup(k.Config)
 	}
-}
-
-// numberWrites chooses the numbers that identify the run's writes, and whether to keep a history.
-func (r *Run) numberWrites(context.Context) error {
-	r.knobs.First = firstWrite(r.base.Started)
-	if r.can.Safety.Inspector == nil && r.knobs.Reads == 0 && len(safety.Levels(r.target.Product)) == 0 {
-		r.knobs.History = loadgen.NoHistory // there is nothing to compare it with
+	// The other clients get a copy of the Config, so only this client's pacing may change after this.
+	hostShare, err := clients.assign(withSpareWarmup(k.Config, spareWarmup), k.WantPace, k.WantIdle)
+	if err := orInterrupted(ctx, err); err != nil {
+		return nil, err
 	}
-	return nil
+	// The lanes are placed last, when the servers' start no longer counts as load on the host.
+	lanes, err := placeLanes(k, conn, hostShare, plan.emulation.conditions != nil, base.Environment.Virtual(), p.cleanups)
+	if err != nil {
+		return nil, err
+	}
+	base.Knobs.PaceReason, base.Knobs.Idle = lanes.placement.Reason, lanes.idlePolicy
+	return &preparedRun{
+		console: p.console, knobs: k, load: withSpareWarmup(k.Config, spareWarmup), script: plan.script, emulation: plan.emulation,
+		cluster: ready, clients: clients, lanes: lanes, members: members, logs: logs, description: description,
+	}, nil
 }
 
 // firstWrite returns a number below those of a run's writes and above those of all earlier runs.
 // Its upper 40 bits count milliseconds since 2026, and the rest exceeds any millisecond's requests.
 func firstWrite(now time.Time) uint64 {
 	return uint64(max(1, now.UnixMilli()-time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli())) << 24
-}
-
-// placeLanes chooses the lanes' cores and pacing, and sets the CPUs' idle policy.
-func (r *Run) placeLanes(context.Context) error {
-	k := r.knobs
-	urgent := placement.IsUrgent(k.Config, r.emulation.conditions != nil, k.Faults != "")
-	r.placement = placement.Choose(k.WantPace, urgent, k.Lanes/max(1, k.Clients), r.target.ServersHere(r.hosts), r.clients.beside)
-	k.Pace, r.base.Knobs.PaceReason = r.placement.Pace, r.placement.Reason
-	policy, release, err := cpuidle.Set(k.WantIdle, r.base.Environment.Virtual())
-	if err == nil {
-		r.base.Knobs.Idle = policy
-		r.onClose(release)
-	}
-	return err
 }

@@ -1,7 +1,6 @@
 package run
 
 import (
-	"context"
 	"fmt"
 	"math"
 	"sync"
@@ -11,6 +10,7 @@ import (
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/report/summary"
 	"raftrig/internal/results"
+	"raftrig/loadgen"
 	"raftrig/record"
 )
 
@@ -29,25 +29,29 @@ type progress struct {
 	unsettled string
 }
 
-func (r *Run) showProgress(context.Context) (observer, error) {
-	k := r.knobs
-	p := &progress{console: r.console, knobs: knobs.Offered(k.Config)}
-	p.knobs.Mode, p.knobs.Threads, p.knobs.WarmupS, p.knobs.MeasureS = k.Mode.String(), k.Threads, k.Warmup.Seconds(), k.Measure.Seconds()
-	p.knobs.Burst = k.Burst
-	if s := r.script; s != nil {
+// newProgress returns the progress of a load. s and f are nil in a run without faults.
+func newProgress(console *console, load loadgen.Config, s *script, f *faults, cleanups *cleanupStack) *progress {
+	p := &progress{console: console, knobs: knobs.Offered(load)}
+	p.knobs.Mode, p.knobs.Threads, p.knobs.WarmupS, p.knobs.MeasureS = load.Mode.String(), load.Threads, load.Warmup.Seconds(), load.Measure.Seconds()
+	p.knobs.Burst = load.Burst
+	if s != nil {
 		p.knobs.MeasureS, p.estimateS = 0, max(s.minWindow, s.steps.Usual()).Seconds()
 		if terminal.Live() {
-			p.steps = &stepCosts{script: s}
-			r.onClose(func() { terminal.RunPanel(terminal.Panel{}) })
+			p.steps = &stepCosts{runner: f.runner}
+			cleanups.add(func() { terminal.RunPanel(terminal.Panel{}) })
 		}
 	}
+	return p
+}
+
+func (p *progress) observer() observer {
 	return observer{
 		planned:       func(*record.Run) { terminal.Show(p.status(0, nil)) },
 		second:        p.second,
 		warmupExtends: p.extend,
 		windowDue:     func(_ time.Time, warmup time.Duration) { p.extend(warmup, "") },
 		windowCloses:  p.drain,
-	}, nil
+	}
 }
 
 func (p *progress) second(s record.Second) {

@@ -17,39 +17,38 @@ import (
 	"raftrig/record"
 )
 
-// chooseReaders sets the nodes that serve the run's reads, and measures the round trips to them.
-func (r *Run) chooseReaders(ctx context.Context) error {
-	k, nodes := r.knobs, r.nodes
-	if k.ReadFrom == loadgen.FromLeader {
-		return nil
+// chooseReaders sets the nodes that serve the load's reads, and returns the round trips to them.
+func chooseReaders(ctx context.Context, sys loadgen.System, nodes []loadgen.NodeStatus, load *loadgen.Config, note func(string)) (map[int]time.Duration, error) {
+	if load.ReadFrom == loadgen.FromLeader {
+		return nil, nil
 	}
-	if k.Reads == 0 {
-		r.console.note(fmt.Sprintf("READ_FROM=%v has no effect on a run without READS", k.ReadFrom))
-		k.ReadFrom = loadgen.FromLeader
-		return nil
+	if load.Reads == 0 {
+		note(fmt.Sprintf("READ_FROM=%v has no effect on a run without READS", load.ReadFrom))
+		load.ReadFrom = loadgen.FromLeader
+		return nil, nil
 	}
 	if nodes[len(nodes)-1].Node > loadgen.MaxReader {
-		return loadgen.Usagef("READ_FROM=%v: supports at most %d nodes: omit READ_FROM", k.ReadFrom, loadgen.MaxReader)
+		return nil, loadgen.Usagef("READ_FROM=%v: supports at most %d nodes: omit READ_FROM", load.ReadFrom, loadgen.MaxReader)
 	}
 	up := slices.DeleteFunc(slices.Clone(nodes), func(n loadgen.NodeStatus) bool { return n.Err != nil })
-	serves, err := tryReads(ctx, r.cluster.System, k.Config, cluster.Numbers(up))
+	serves, err := tryReads(ctx, sys, *load, cluster.Numbers(up))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, n := range up {
 		switch {
 		case serves[n.Node]:
 		case n.Learner:
-			r.console.note(fmt.Sprintf("node %d is a non-voter that rejects %v reads, and gets none", n.Node, k.Consistency))
+			note(fmt.Sprintf("node %d is a non-voter that rejects %v reads, and gets none", n.Node, load.Consistency))
 		default:
-			return loadgen.Usagef("READ_FROM=%v: node %d does not serve %v reads: omit READ_FROM, or use a CONSISTENCY that this product's followers serve (docs/geography.md)",
-				k.ReadFrom, n.Node, k.Consistency)
+			return nil, loadgen.Usagef("READ_FROM=%v: node %d does not serve %v reads: omit READ_FROM, or use a CONSISTENCY that this product's followers serve (docs/geography.md)",
+				load.ReadFrom, n.Node, load.Consistency)
 		}
 	}
-	r.trips, err = roundTrips(ctx, slices.DeleteFunc(up, func(n loadgen.NodeStatus) bool { return !serves[n.Node] }))
+	trips, err := roundTrips(ctx, slices.DeleteFunc(up, func(n loadgen.NodeStatus) bool { return !serves[n.Node] }))
 	leader, _ := cluster.Leader(nodes)
-	k.Readers = loadgen.NewReaders(byDistance(r.trips, leader)...)
-	return err
+	load.Readers = loadgen.NewReaders(byDistance(trips, leader)...)
+	return trips, err
 }
 
 // tryReads returns the nodes that answer a read themselves. Servers do not declare that, and

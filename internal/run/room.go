@@ -6,7 +6,9 @@ import (
 	"maps"
 	"slices"
 
+	"raftrig/internal/fault"
 	"raftrig/internal/host/cputime"
+	"raftrig/internal/run/target"
 	"raftrig/loadgen"
 )
 
@@ -19,23 +21,23 @@ const (
 	fileCopies = 2
 )
 
-// checkStateFits refuses a preload whose state does not fit the nodes' hosts.
-func (r *Run) checkStateFits(ctx context.Context) error {
-	if !r.knobs.WantPreload || r.target.Endpoints != "" {
+// checkStateFits refuses a preload whose state does not fit the nodes' hosts, with the spares that the
+// steps add. It cannot read the hosts of an existing cluster.
+func checkStateFits(ctx context.Context, t *target.Target, dial fleetDialer, steps fault.Script, stateBytes int64) error {
+	if t.Endpoints != "" {
 		return nil
 	}
-	steps := r.script.allSteps()
-	spares := r.target.Roster.Spares()[:steps.Spares()]
+	spares := t.Roster.Spares()[:steps.Spares()]
 	rooms := map[int]cputime.Room{}
-	if !r.target.OnFleet() {
-		here := cputime.ReadRoom(r.product)
+	if !t.OnFleet() {
+		here := cputime.ReadRoom(t.Product.Name)
 		for _, id := range slices.Concat(slices.Collect(maps.Keys(here.Nodes)), spares) {
 			rooms[id] = here
 		}
-	} else if fleet, err := r.fleet(); err == nil {
-		rooms = decodeAnswers[cputime.Room](fleet.Ask(ctx, "room", r.product))
+	} else if hosts, err := reachNodeHosts(t, dial); err == nil { // a later step reports the error
+		rooms = hosts.remoteRooms(ctx)
 	}
-	return stateFits(rooms, spares, steps.Growth(), r.knobs.StateBytes())
+	return stateFits(rooms, spares, steps.Growth(), stateBytes)
 }
 
 // stateFits checks each host, given by the numbers of its nodes. At most growth of the spares

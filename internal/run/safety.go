@@ -1,7 +1,6 @@
 package run
 
 import (
-	"cmp"
 	"context"
 	"os"
 	"os/signal"
@@ -9,97 +8,84 @@ import (
 	"syscall"
 	"time"
 
-	"raftrig/internal/cluster"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/run/safety"
 	"raftrig/loadgen"
 	"raftrig/record"
+	"raftrig/record/history"
 )
 
-// startAudit tells the system what the safety check will ask of it, and starts its own audit.
-func (r *Run) startAudit(context.Context) (_ observer, err error) {
-	k := r.knobs
-	if k.History == loadgen.NoHistory {
-		return observer{}, nil
+// startAudit tells the system what the safety check will ask of it, and sets up the system's own audit
+// of watches and leases. It returns nil if the run has no audit.
+func startAudit(conn *connection, load loadgen.Config, scripted bool, cleanups *cleanupStack) (proof.Audit, error) {
+	if load.History == loadgen.NoHistory {
+		return nil, nil
 	}
-	if archive := r.can.Safety.ArchiveWrites; archive != nil {
-		archive(k.First + 1)
+	if archive := conn.can.Safety.ArchiveWrites; archive != nil {
+		archive(load.First + 1)
 	}
-	if audit := r.can.Safety.Audit; audit != nil {
-		r.audit, err = audit(k.Config, k.Faults != "")
+	if conn.can.Safety.Audit == nil {
+		return nil, nil
 	}
-	if err != nil || r.audit == nil {
-		return observer{}, err
+	audit, err := conn.can.Safety.Audit(load, scripted)
+	if err != nil || audit == nil {
+		return nil, err
 	}
-	r.onClose(func() { r.audit.Finish() })
-	return observer{begin: r.audit.Start}, nil
+	cleanups.add(func() { audit.Finish() })
+	return audit, nil
 }
 
-// wantsProbe reports whether the run includes the per-node probe, if the product's client allows it.
-func (r *Run) wantsProbe() bool {
-	return r.knobs.Faults != "" && len(r.target.Product.Reads) > 0 && !r.keyless() && r.knobs.History != loadgen.NoHistory
+// auditObserver starts an audit with the load. The audit may be nil.
+func auditObserver(audit proof.Audit) observer {
+	if audit == nil {
+		return observer{}
+	}
+	return observer{begin: audit.Start}
 }
 
-// keyless reports whether the writes ignore the keys of their operations.
-func (r *Run) keyless() bool { return r.target.Product.Keyless || r.can.IgnoresKeys }
-
-func (r *Run) startProbe(context.Context) (_ observer, err error) {
-	if !r.wantsProbe() {
-		return observer{}, nil
-	}
-	if r.probe, err = safety.NewProbe(r.cluster.System, len(r.hosts), r.knobs.Config); err != nil {
-		return observer{}, err
-	}
-	r.onClose(r.probe.Close)
-	if r.can.Safety.Inspector == nil && !r.knobs.Foreign { // an existing cluster gets as few keys as possible
-		err = r.probe.AddMarkers(r.cluster.System, r.knobs.Config, safety.Levels(r.target.Product)[0])
-	}
-	return observer{begin: func(origin time.Time) {
-		r.probe.Abort = r.rig.Stop
-		if r.groupProbe != nil {
-			r.probe.Reserved = r.groupProbe.Reserved
-		}
-		r.probe.Start(origin)
-	}}, cmp.Or(err, r.probe.Err())
-}
-
-// finishHistory ends the probe, and adds its operations to the history.
-func (r *Run) finishHistory(context.Context, *record.Run) {
-	h := r.result.History
-	r.probe.Finish(h)
+// describeKeys tells a history, which may be nil, what the rig does not know about its keys.
+func describeKeys(h *history.History, preloaded, keyless bool) {
 	if h == nil {
 		return
 	}
-	if h.Preloaded = r.knobs.WantPreload; r.keyless() {
+	h.Preloaded = preloaded
+	if keyless {
 		h.Keys = 0 // -keys only sized the preload
 	}
 }
 
-// checkSafety compares what the run was told with what the nodes hold. An interrupted run is
-// checked too; a further interrupt ends the check.
-func (r *Run) checkSafety(ctx context.Context, run *record.Run) {
+// safetyCheck compares the replies that a run has received with what the nodes hold.
+type safetyCheck struct {
+	system  loadgen.System
+	nodes   []int // the members before the load
+	options safety.Options
+	audit   proof.Audit   // nil if the run has none
+	probe   *safety.Probe // nil if the run has none
+}
+
+// check sets the record's Proof, and returns the evidence of violated watch and lease guarantees. If the
+// client turns out to be misconfigured, it records that instead.
+//
+// An interrupted run is checked too; a further interrupt ends the check.
+func (c safetyCheck) check(ctx context.Context, run *record.Run, h *history.History) (auditEvidence string) {
 	var watches, leases proof.Audited
-	if r.audit != nil {
-		watches, leases = r.audit.Finish()
+	if c.audit != nil {
+		watches, leases = c.audit.Finish()
 	}
 	ctx, stop := signal.NotifyContext(context.WithoutCancel(ctx), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	h := r.result.History
-	result := safety.Result{Proof: safety.Misconfigured(), Err: r.probe.Err()}
-	options := safety.Options{
-		Skip: r.knobs.SkipSafety, Inspect: r.knobs.Inspect, Members: r.target.Roster.Members(), Levels: safety.Levels(r.target.Product),
-	}
+	result := safety.Result{Proof: safety.Misconfigured(), Err: c.probe.Err()}
 	if result.Err == nil && !run.Rig.Misconfigured {
-		result = safety.Check(ctx, r.cluster.System, h, run, options)
+		result = safety.Check(ctx, c.system, h, run, c.options)
 	}
-	if run.Proof = result.Proof; result.Err != nil {
+	run.Proof = result.Proof
+	if result.Err != nil {
 		run.Rig.Fault, run.Rig.Misconfigured = result.Err.Error(), true
 	}
 	if run.Rig.Misconfigured {
-		r.result.History = nil // checking it later would blame the servers
-		return
+		return ""
 	}
-	r.probe.Qualify(&run.Proof, cluster.Numbers(r.nodes))
+	c.probe.Qualify(&run.Proof, c.nodes)
 	for node, text := range result.Behind {
 		if n := run.Cluster.Node(node); n != nil {
 			n.Behind = text
@@ -109,15 +95,16 @@ func (r *Run) checkSafety(ctx context.Context, run *record.Run) {
 	if why != "" && proof.Violated(run) {
 		safety.Excuse(&run.Proof, h, from, why)
 	}
-	r.output.evidence = safety.AddAudit(&run.Proof, watches, leases, from, why)
-	safety.AddMembers(ctx, r.cluster.System, run, options)
+	auditEvidence = safety.AddAudit(&run.Proof, watches, leases, from, why)
+	safety.AddMembers(ctx, c.system, run, c.options)
+	return auditEvidence
 }
 
 // remarkOnTerms notes terms that Raft rules out, unless the nodes were allowed to forget theirs.
-func (r *Run) remarkOnTerms(_ context.Context, run *record.Run) {
+func remarkOnTerms(run *record.Run, anomalies []string) {
 	_, forgotten := safety.Forgotten(run)
-	if found := r.changes.TermAnomalies(); len(found) > 0 && !forgotten && !run.Rig.Misconfigured {
-		run.Proof.Remark = strings.Join(found, ", and ") + ": Raft rules that out unless a node loses its data; see the nodes' logs"
+	if len(anomalies) > 0 && !forgotten && !run.Rig.Misconfigured {
+		run.Proof.Remark = strings.Join(anomalies, ", and ") + ": Raft rules that out unless a node loses its data; see the nodes' logs"
 	}
 }
 
@@ -131,4 +118,14 @@ func excuse(run *record.Run) (from time.Duration, why string) {
 	default:
 		return from, "nodes lost power with unsynced logs (DURABLE=synced survives that)"
 	}
+}
+
+// violation returns the operations of a history that are not linearizable. It returns nil if there is
+// no history, or if the safety check has found no violation or has excused it.
+func violation(run *record.Run, h *history.History) *history.Violation {
+	if h == nil || !proof.Violated(run) {
+		return nil
+	}
+	_, v := h.Check()
+	return v
 }

@@ -10,8 +10,7 @@ import (
 	"raftrig/internal/cluster"
 	"raftrig/internal/fault"
 	"raftrig/internal/fault/faultrun"
-	"raftrig/internal/host/cputime"
-	"raftrig/internal/run/starvation"
+	"raftrig/internal/option/knobs"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -19,13 +18,12 @@ import (
 // defaultElectionTimeout paces the steps on servers that do not report theirs. No verdict rests on it.
 const defaultElectionTimeout = 2 * time.Second
 
-// script is the fault script of a run.
+// script is the fault script of a run, before it is executed. A run without one has a nil script.
 type script struct {
 	steps      fault.Script
 	injector   *fault.Fleet  // nil if no step needs one
 	minWindow  time.Duration // the window ends with the script, but not before this
 	stateBytes int64         // the most that the run's keys can hold
-	runner     *faultrun.Run
 }
 
 // allSteps returns no steps for a nil script.
@@ -36,6 +34,9 @@ func (s *script) allSteps() fault.Script {
 	return s.steps
 }
 
+// injects reports whether any step needs the fleet, rather than only requests to the cluster.
+func (s *script) injects() bool { return s != nil && s.injector != nil }
+
 // text is the script as a record has it.
 func (s *script) text() string {
 	if s == nil {
@@ -44,21 +45,21 @@ func (s *script) text() string {
 	return s.steps.String()
 }
 
-// readScript reads -faults, and lengthens the window to the longest that the script may take.
-func (r *Run) readScript(context.Context) error {
-	k := r.knobs
+// readScript reads -faults for a cluster with so many hosts in these zones, and lengthens the window to
+// the longest that the script may take. It returns nil without -faults.
+func readScript(k *knobs.Knobs, hosts int, zones []string) (*script, error) {
 	if k.Faults == "" {
-		return nil
+		return nil, nil
 	}
 	if k.Mode != loadgen.Open {
-		return loadgen.Usagef("FAULTS: requires an open loop: use MODE=open RATE=500")
+		return nil, loadgen.Usagef("FAULTS: requires an open loop: use MODE=open RATE=500")
 	}
-	steps, err := fault.Read(k.Faults, len(r.hosts))
+	steps, err := fault.Read(k.Faults, hosts)
 	if err == nil {
-		steps, err = steps.InZones(r.zones())
+		steps, err = steps.InZones(zones)
 	}
 	if err != nil {
-		return loadgen.Usagef("FAULTS: %v", err)
+		return nil, loadgen.Usagef("FAULTS: %v", err)
 	}
 	s := &script{steps: steps, minWindow: k.Measure, stateBytes: k.StateBytes()}
 	for _, step := range steps {
@@ -66,20 +67,7 @@ func (r *Run) readScript(context.Context) error {
 			s.minWindow = max(s.minWindow, step.At+step.For+faultrun.AfterSpike)
 		}
 	}
-	r.script = s
-	return fitWindow(&k.Config, steps, faultrun.Limit(s.stateBytes))
-}
-
-// zones returns the zone of each host: the emulated one, or else the fleet's.
-func (r *Run) zones() (zones []string) {
-	c := r.emulation.conditions
-	if c == nil || c.NodeZones == nil {
-		return r.target.Zones()
-	}
-	for i := range r.hosts {
-		zones = append(zones, c.ZoneOf(i+1))
-	}
-	return zones
+	return s, fitWindow(&k.Config, steps, faultrun.Limit(s.stateBytes))
 }
 
 // fitWindow makes the window as long as the script can take if every wait reaches its limit.
@@ -95,19 +83,19 @@ func fitWindow(c *loadgen.Config, steps fault.Script, limit time.Duration) (err 
 	}
 }
 
-// findInjector refuses a script whose faults cannot be injected on these hosts.
-func (r *Run) findInjector(ctx context.Context) (err error) {
-	s, steps := r.script, r.script.allSteps()
+// findInjector connects to the fleet if a step needs it, and refuses faults that its hosts cannot inject.
+func (s *script) findInjector(ctx context.Context, dial fleetDialer, cleanups *cleanupStack) (err error) {
+	steps := s.allSteps()
 	for i, step := range steps {
 		kind := step.Fault.Kind
 		if !kind.NeedsMaker() || steps[:i].Has(kind) {
 			continue
 		}
 		if s.injector == nil {
-			if s.injector, err = r.fleet(); err != nil {
+			if s.injector, err = dial(); err != nil {
 				return loadgen.Usagef("FAULTS: %q: %v", step.Text, err)
 			}
-			r.onClose(func() { _ = s.injector.Close() })
+			cleanups.add(func() { _ = s.injector.Close() })
 		}
 		if lacks := s.injector.Lacks(ctx, kind); lacks != "" {
 			return fmt.Errorf("FAULTS: %q: cannot inject %s here: it requires %s", step.Text, kind, lacks)
@@ -116,17 +104,18 @@ func (r *Run) findInjector(ctx context.Context) (err error) {
 	return nil
 }
 
-func (r *Run) checkScript(context.Context) error {
-	if r.script == nil {
+// fitTo refuses a script that the cluster cannot carry out. It then fits the load's window again,
+// because the script's waits depend on the nodes' settings.
+func (s *script) fitTo(conn *connection, nodes []loadgen.NodeStatus, conditions *record.Conditions, load *loadgen.Config) error {
+	if s == nil {
 		return nil
 	}
-	s, k := r.script, r.knobs
-	if err := checkSteps(s.steps, k.Rate, r.product, r.cluster.System, r.nodes, r.target.Roster); err != nil {
+	t := conn.target
+	if err := checkSteps(s.steps, load.Rate, t.Product.Name, conn.cluster.System, nodes, t.Roster); err != nil {
 		return err
 	}
-	// Only now are the nodes' settings known.
-	delays := faultrun.DelaysOf(r.emulation.conditions, r.target.Reported(r.nodes))
-	return fitWindow(&k.Config, s.steps, delays.Limit(s.stateBytes, k.Rate, s.steps))
+	delays := faultrun.DelaysOf(conditions, t.Reported(nodes))
+	return fitWindow(load, s.steps, delays.Limit(s.stateBytes, load.Rate, s.steps))
 }
 
 // checkSteps refuses a script that this cluster cannot carry out. nodes are its members.
@@ -166,85 +155,30 @@ func checkSteps(steps fault.Script, rate int64, product string, sys loadgen.Syst
 	return nil
 }
 
-// startScript injects the faults during the load, and ends the window when the script is over.
-func (r *Run) startScript(context.Context) (observer, error) {
-	s := r.script
-	if s == nil {
-		return observer{}, nil
-	}
-	options := r.faultOptions()
-	meter := &starvation.Meter{Processes: func() []cputime.Process { return cputime.Processes(r.product) }}
-	if !r.target.IsExisting(r.nodes) && !r.target.OnFleet() {
-		options.CPU = meter.CPU
-	}
-	metering, stop := context.WithCancel(context.Background())
-	r.onClose(stop)
-	s.runner = faultrun.New(options)
-	return observer{
-		begin: func(origin time.Time) {
-			if options.CPU != nil {
-				meter.Start(metering, origin)
-			}
-			s.runner.Start(r.loading, origin, r.load().Warmup, r.rig.Finish)
-		},
-		windowDue: func(_ time.Time, warmup time.Duration) {
-			if r.settling.spare > 0 {
-				s.runner.OpensAt(warmup)
-			}
-		},
-		second: func(second record.Second) {
-			s.runner.Second(second)
-			if second.Second%5 == 0 { // a node may also end by itself
-				r.usage.saveServers()
-			}
-		},
-	}, nil
-}
-
-func (r *Run) faultOptions() faultrun.Options {
-	s, sys, leader := r.script, r.cluster.System, loadgen.Leading(r.nodes)
+// runnerOptions returns the options that follow from the script, the cluster and the knobs. The caller
+// adds those that connect the runner to the run's other instruments.
+func (s *script) runnerOptions(conn *connection, nodes []loadgen.NodeStatus, k *knobs.Knobs) faultrun.Options {
+	sys, leader := conn.cluster.System, loadgen.Leading(nodes)
 	o := faultrun.Options{
-		System: sys, Nodes: len(r.hosts), Roster: r.target.Roster, Watch: r.changes, Before: r.usage.saveServers,
-		Probe: r.groupProbe, Initial: r.nodes,
+		System: sys, Nodes: len(conn.hosts), Roster: conn.target.Roster, Initial: nodes,
 		Script: s.steps, Maker: s.injector, Least: s.minWindow, StateBytes: s.stateBytes,
-		Delays: faultrun.DelaysOf(r.base.Conditions, r.base.Cluster),
-		Rate:   r.knobs.Rate, Seed: r.knobs.Seed, Phase: defaultElectionTimeout, Untimed: r.knobs.Untimed,
+		Rate: k.Rate, Seed: k.Seed, Phase: defaultElectionTimeout, Untimed: k.Untimed,
 		Durable: leader != nil && (leader.Durable == record.Written || leader.Durable == record.Synced),
 	}
-	for _, n := range r.nodes {
+	for _, n := range nodes {
 		if n.Err != nil {
 			o.Down = append(o.Down, n.Node)
 		}
 	}
-	if timeout, err := time.ParseDuration(r.nodes[0].Settings[record.ElectionTimeout]); err == nil {
+	if timeout, err := time.ParseDuration(nodes[0].Settings[record.ElectionTimeout]); err == nil {
 		o.Phase = timeout
 	}
 	// A described server rejoins by itself. Its Form sets up and tests the data, which could hide a loss.
-	if form := r.target.Product.Form; form != nil && !r.described() {
+	if form := conn.target.Product.Form; form != nil && !conn.described() {
 		o.Form = func(ctx context.Context) error {
 			_, err := form(ctx, sys, func(string) {})
 			return err
 		}
 	}
 	return o
-}
-
-// recordFaults waits until every fault is undone, and records what each has cost.
-func (r *Run) recordFaults(ctx context.Context, run *record.Run) {
-	if r.script == nil {
-		return
-	}
-	runner := r.script.runner
-	if run.Rig.Interrupted {
-		run.Faults = runner.Faults()
-	} else {
-		run.Faults = runner.CheckRun(ctx, run, r.result)
-	}
-	run.Exits = runner.Exits()
-	end := time.Duration((run.Knobs.WarmupS + run.MeasuredS) * 1e9)
-	r.result.Run.Lacked = run.Lacked
-	run.Tenths = faultrun.Cost(run.Faults, r.result, r.knobs.Config, end)
-	runner.GroupCosts(run.Faults, end)
-	faultrun.Spikes(run, r.result.Endings)
-	addEvents(run, runner.Events())
 }

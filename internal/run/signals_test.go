@@ -40,16 +40,17 @@ func (r reporting) Observe(ctx context.Context) ([]signals.Sample, []string) {
 
 // observeTenSeconds runs in virtual time.
 func observeTenSeconds(t *testing.T, sys loadgen.System) *record.Run {
-	r := parsed(t, loadgen.Product{}, []string{"-machines", "[]"})
-	r.cluster, r.can, r.nodes = &cluster.Cluster{System: sys}, loadgen.CapabilitiesOf(sys), sys.Status(t.Context())
-	run := &record.Run{Started: time.Now(), MeasuredS: 10, Cluster: r.target.Reported(r.nodes), Measured: record.Counters{Offered: 10_000, OK: 10_000}}
-	r.polls = newPolls(sys, r.nodes, 10*time.Second, true, nil)
+	o := parsed(t, loadgen.Product{}, []string{"-machines", "[]"})
+	conn := &connection{target: o.Target, cluster: &cluster.Cluster{System: sys}, can: loadgen.CapabilitiesOf(sys)}
+	nodes := sys.Status(t.Context())
+	run := &record.Run{Started: time.Now(), MeasuredS: 10, Cluster: o.Target.Reported(nodes), Measured: record.Counters{Offered: 10_000, OK: 10_000}}
+	polls := newPolls(sys, nodes, 10*time.Second, true, nil)
 	time.Sleep(300 * time.Millisecond)
-	w := observe.Start(t.Context(), r.sources(nil)...)
+	w := observe.Start(t.Context(), signalSources{conn: conn, nodes: nodes, polls: polls}.list(nil)...)
 	time.Sleep(10*time.Second + time.Millisecond)
 	run.Observed = w.Stop()
-	r.polls.stop()
-	r.recordPolls(t.Context(), run)
+	polls.stop()
+	polls.record(run)
 	return run
 }
 
@@ -75,7 +76,7 @@ func TestGrowingLagIsFlagged(t *testing.T) {
 	for third, want := range map[float64]string{1000: "", 640: "node 3 did not sustain this load: its lag grew by 360 entries per second"} {
 		synctest.Test(t, func(t *testing.T) {
 			run := observeTenSeconds(t, &lagging{began: time.Now(), third: third})
-			new(Run).diagnose(t.Context(), run)
+			diagnose(run)
 			if got, _, _ := strings.Cut(strings.Join(run.Verdict.Notes, "\n"), ","); got != want {
 				t.Errorf("%v entries per second: %q, %+v", third, run.Verdict.Notes, run.Diagnosis)
 			}

@@ -1,7 +1,6 @@
 package run
 
 import (
-	"context"
 	"time"
 
 	"raftrig/internal/results"
@@ -10,25 +9,26 @@ import (
 	"raftrig/record"
 )
 
-// trackSLO ends a run that can no longer meet its SLO, if that is wanted. A fault script always
-// runs to its end.
-func (r *Run) trackSLO(context.Context) (observer, error) {
-	r.slo = slo.NewTracker(r.knobs.SLO, r.knobs.Config, r.knobs.EndMissed && r.script == nil)
+// sloObserver feeds the tracker, and calls closeWindow if the tracker decides to end a run that can no
+// longer meet its SLO.
+func sloObserver(tracker *slo.Tracker, closeWindow func()) observer {
 	return observer{
-		second: r.slo.Second,
+		second: tracker.Second,
 		interval: func(_, _ time.Time, h loadgen.Histograms) {
-			if r.slo.Interval(h.Latency, h.Reads()) {
-				r.rig.Finish()
+			if tracker.Interval(h.Latency, h.Reads()) {
+				closeWindow()
 			}
 		},
-	}, nil
+	}
 }
 
-func (r *Run) judgeSLO(_ context.Context, run *record.Run) {
-	run.SLO = r.slo.Judge(run, r.result.Latency, r.result.Histograms.Reads(), r.result.Stalled)
+// judgeSLO records whether the run has met its SLO, if it has one.
+func judgeSLO(run *record.Run, tracker *slo.Tracker, result *loadgen.Result) {
+	run.SLO = tracker.Judge(run, result.Latency, result.Histograms.Reads(), result.Stalled)
 }
 
-func (r *Run) attributeSLO(_ context.Context, run *record.Run) {
+// attributeSLO takes the misses that the rig may have caused out of the SLO's result. That requires the verdict.
+func attributeSLO(run *record.Run) {
 	if run.SLO != nil {
 		run.SLO = new(results.Attribute(run, *run.SLO))
 	}

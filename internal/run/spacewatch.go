@@ -8,9 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
-	"raftrig/internal/fault"
 	"raftrig/internal/host/cputime"
 	"raftrig/internal/run/clienterror"
 	"raftrig/internal/system/wait"
@@ -36,14 +33,15 @@ type noRoom struct{ error }
 
 func (e noRoom) Unwrap() error { return e.error }
 
-// guardLogSpace ends a run with what it has measured, where checkLogSpace could not refuse it.
-func (r *Run) guardLogSpace(context.Context) (observer, error) {
-	begun := make(chan struct{}) // r.rig is set
-	watch := r.watchSpace(r.loading, func() {
+// guard begins to watch the free space. It calls stopLoad when that runs out, so that the run ends with
+// what it has measured, and its observer records the reason.
+func (s logSpace) guard(loading context.Context, stopLoad func()) observer {
+	begun := make(chan struct{}) // the space may run out before there is a load to stop
+	watch := s.watch(loading, func() {
 		select {
 		case <-begun:
-			r.rig.Stop()
-		case <-r.loading.Done():
+			stopLoad()
+		case <-loading.Done():
 		}
 	})
 	return observer{
@@ -54,18 +52,18 @@ func (r *Run) guardLogSpace(context.Context) (observer, error) {
 				run.Rig.Fault = err.Error()
 			}
 		},
-	}, nil
+	}
 }
 
-// watchSpace calls stop when little space is left for the logs of a product that never compacts them.
-func (r *Run) watchSpace(ctx context.Context, stop func()) spaceWatch {
+// watch calls stop when little space is left for the logs, unless checkOpenLoop has ruled that out.
+func (s logSpace) watch(ctx context.Context, stop func()) spaceWatch {
 	var w spaceWatch
 	w.ctx, w.cancel = context.WithCancelCause(ctx)
-	checked := r.knobs.Mode == loadgen.Open && r.target.Reported(r.nodes).Durable == record.Memory
-	if r.can.Storage.LogGrower == nil || checked || r.target.Endpoints != "" || r.script.allSteps().Has(fault.FillDisk) {
+	checkedInAdvance := s.load.Mode == loadgen.Open && s.inMemory
+	if s.grower == nil || checkedInAdvance || !s.watchable {
 		return w
 	}
-	read := r.logRooms(w.ctx)
+	read := s.hosts.logRoomReader(w.ctx)
 	go func() {
 		if err := awaitFull(w.ctx, read); err != nil {
 			w.cancel(noRoom{err})
@@ -86,30 +84,6 @@ func (w spaceWatch) err() error {
 func (w spaceWatch) end() error {
 	w.cancel(nil)
 	return w.err()
-}
-
-// logRooms returns a function that reads the free space under each node's log.
-func (r *Run) logRooms(ctx context.Context) func() map[int]cputime.NodeRoom {
-	if r.nodeHosts != nil {
-		return func() map[int]cputime.NodeRoom {
-			nodes := map[int]cputime.NodeRoom{}
-			for _, room := range decodeAnswers[cputime.Room](r.nodeHosts.Ask(ctx, "room", r.product)) {
-				maps.Copy(nodes, room.Nodes)
-			}
-			return nodes
-		}
-	}
-	nodes := cputime.ReadRoom(r.product).Nodes // too slow to repeat beside the load
-	return func() map[int]cputime.NodeRoom {
-		for id, n := range nodes {
-			var fsys unix.Statfs_t
-			if unix.Statfs(n.Dir, &fsys) == nil {
-				n.FreeBytes = int64(fsys.Bavail) * fsys.Bsize
-				nodes[id] = n
-			}
-		}
-		return nodes
-	}
 }
 
 // awaitFull returns an error once a node has only its reserve left, or nil when ctx ends.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"raftrig/internal/fault/faultrun"
 	"raftrig/internal/render"
 	"raftrig/internal/render/terminal"
 	"raftrig/record"
@@ -13,7 +14,7 @@ import (
 // stepCosts shows on a terminal what each step of a script has cost, as soon as it is over. It
 // reads only the per-second counts, so that it adds nothing to the request path.
 type stepCosts struct {
-	script *script
+	runner *faultrun.Run
 	series []record.Second
 	latest atomic.Pointer[[][]string]
 	shown  int // rows
@@ -23,7 +24,7 @@ type stepCosts struct {
 func (c *stepCosts) second(s record.Second) {
 	c.series = append(c.series, s)
 	series := c.series
-	c.script.runner.SoFar(func(steps []record.Fault) {
+	c.runner.SoFar(func(steps []record.Fault) {
 		table := stepTable(steps, series)
 		c.latest.Store(&table)
 	})

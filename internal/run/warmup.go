@@ -7,102 +7,114 @@ import (
 
 	"raftrig/internal/cluster"
 	"raftrig/internal/host/cputime"
-	"raftrig/internal/run/jit"
 	"raftrig/internal/run/warmup"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
 
-// spareBytes is how much a warm-up may write before it ends unsettled, if the product's storage
-// only grows. The rest of that storage is for the measured window.
-const spareBytes = 1 << 30
+// longestSpareWarmup returns by how much a load's warm-up may be extended until the cluster has
+// settled. A ramp or a script records every request, which limits the length of its run.
+func longestSpareWarmup(load loadgen.Config) time.Duration {
+	spare := warmup.Limit
+	for spare > 0 && withSpareWarmup(load, spare).Validate() != nil {
+		spare -= time.Second
+	}
+	return spare
+}
 
-// settling follows the warm-up of a run.
-type settling struct {
-	// spare is how much longer than WARMUP it may last.
-	spare time.Duration
+// withSpareWarmup returns a load whose warm-up may last longer by spare. The Warmup of a rig's Config
+// is the longest, whereas that of the knobs is the shortest.
+func withSpareWarmup(load loadgen.Config, spare time.Duration) loadgen.Config {
+	load.Warmup, load.SpareWarmup = load.Warmup+spare, spare
+	return load
+}
+
+// warmupWatch ends the warm-up, at a fixed time or when the cluster has settled.
+type warmupWatch struct {
+	watch warmup.Watch
+	// extensible says that the warm-up lasts until the cluster has settled.
+	extensible bool
+	// followed says that the watch runs. It also follows a fixed warm-up that may be too short, for the verdict.
+	followed bool
 	// outcome is set when the window opens.
 	outcome warmup.Outcome
 }
 
-// allowSettling lets a warm-up that the user has not fixed last longer. An existing cluster gets
-// no more load than the run has announced.
-func (r *Run) allowSettling(context.Context) error {
-	if !r.knobs.Settle || r.target.IsExisting(r.nodes) {
-		return nil
+// newWarmupWatch returns the watch of a rig's load. servers and room are as in warmup.Watch.
+func newWarmupWatch(load loadgen.Config, scripted bool, servers func(context.Context) warmup.Servers, room func(int64, time.Duration) bool) *warmupWatch {
+	shortest, extensible := load.Warmup-load.SpareWarmup, load.SpareWarmup > 0
+	return &warmupWatch{
+		watch:      warmup.Watch{Open: load.Mode == loadgen.Open, Least: shortest, Longest: load.Warmup, Servers: servers, Room: room},
+		extensible: extensible,
+		followed:   extensible || shortest < warmup.Limit && !scripted,
 	}
-	r.settling.spare = warmup.Limit
-	for r.settling.spare > 0 && r.load().Validate() != nil { // a ramp or a script records every request
-		r.settling.spare -= time.Second
-	}
-	return nil
 }
 
-// load is the Config of the run's rigs.
-func (r *Run) load() loadgen.Config {
-	c := r.knobs.Config
-	c.Warmup, c.SpareWarmup = c.Warmup+r.settling.spare, r.settling.spare
-	return c
-}
-
-// watchWarmup ends the warm-up, and tells the observers when that will be. It also follows a fixed
-// warm-up that may be too short, for the verdict.
-func (r *Run) watchWarmup(context.Context) (observer, error) {
-	s, k := &r.settling, r.knobs
-	w := warmup.Watch{
-		Open: k.Mode == loadgen.Open, Least: k.Warmup, Longest: k.Warmup + s.spare,
-		Servers: r.readServers, Room: r.roomToSettle(),
-		Extend: func(to time.Duration, why string) {
-			for _, o := range r.observers {
-				if o.warmupExtends != nil {
-					o.warmupExtends(to, why)
-				}
-			}
-		},
+// observer runs the watch. It announces the end of the warm-up to the rig, the other clients and
+// the observers, in that order.
+func (w *warmupWatch) observer(loading context.Context, control *loadControl, clients *clients, events *observers) observer {
+	end := func(origin time.Time, length time.Duration) {
+		length = control.rig.EndWarmup(length) // the rig has chosen another length if the load has ended
+		clients.endWarmup(length)
+		events.windowDue(origin, length)
 	}
 	var watching sync.WaitGroup
-	ctx, stop := context.WithCancel(r.loading)
-	r.onClose(stop)
+	ctx, stop := context.WithCancel(loading)
 	return observer{
 		begin: func(origin time.Time) {
-			w.Load = r.rig.Progress
-			if s.spare == 0 {
-				r.endWarmup(origin, k.Warmup)
+			w.watch.Load, w.watch.Extend = control.rig.Progress, events.warmupExtends
+			if !w.extensible {
+				end(origin, w.watch.Least)
 			}
-			if s.spare > 0 || k.Warmup < warmup.Limit && r.script == nil {
-				watching.Go(func() {
-					if s.outcome = w.Run(ctx, origin); s.spare > 0 {
-						r.endWarmup(origin, s.outcome.Length)
-					}
-				})
+			if !w.followed {
+				return
 			}
+			watching.Go(func() {
+				w.outcome = w.watch.Run(ctx, origin)
+				if w.extensible {
+					end(origin, w.outcome.Length)
+				}
+			})
 		},
 		windowOpens: func() {
 			stop()
 			watching.Wait()
 		},
-	}, nil
-}
-
-func (r *Run) endWarmup(origin time.Time, length time.Duration) {
-	length = r.rig.EndWarmup(length) // which the rig may have decided, if the load has ended
-	r.clients.endWarmup(length)
-	for _, o := range r.observers {
-		if o.windowDue != nil {
-			o.windowDue(origin, length)
-		}
 	}
 }
 
-func (r *Run) readServers(ctx context.Context) warmup.Servers {
+// record records how the warm-up ended, and how the nodes grew after it. before and after are their
+// status before the load and at the end of the window.
+func (w *warmupWatch) record(run *record.Run, usage *hostUsage, before, after []loadgen.NodeStatus) {
+	s := &record.Settling{Awaited: w.extensible}
+	s.Node, s.GrownBytes = usage.largestGrowth()
+	if w.extensible {
+		s.LeastS, s.Unsettled = w.watch.Least.Seconds(), w.outcome.Unsettled
+	} else {
+		from, to := loadgen.StatusOf(before, s.Node), loadgen.StatusOf(after, s.Node)
+		compacted := to.Snapshot > from.Snapshot || from.First > 0 && to.First > from.First
+		s.Filling = w.outcome.Filling && compacted
+	}
+	run.Settling = s
+}
+
+// serverReader reads the servers' memory, CPU time and compilers for a warmupWatch.
+type serverReader struct {
+	hosts    nodeHosts
+	existing bool // the cluster's processes are not on this host, or not ours to read
+	// status is nil unless the warm-up also waits for the servers' JIT compilers.
+	status func(context.Context) []loadgen.NodeStatus
+}
+
+func (r serverReader) read(ctx context.Context) warmup.Servers {
 	ctx, cancel := context.WithTimeout(ctx, cluster.ChangeTimeout)
 	defer cancel()
 	s := warmup.Servers{Memory: map[int]int64{}, Available: map[string]int64{}}
 	hosts := map[int]cputime.Counters{}
-	if r.nodeHosts != nil {
-		hosts = decodeAnswers[cputime.Counters](r.nodeHosts.Ask(ctx, "counters", r.product, "0"))
-	} else if !r.target.IsExisting(r.nodes) {
-		hosts[0] = cputime.ReadWithoutTraffic(r.product)
+	if r.hosts.remote() {
+		hosts = r.hosts.remoteCounters(ctx)
+	} else if !r.existing {
+		hosts[0] = cputime.ReadWithoutTraffic(r.hosts.product)
 	}
 	for _, host := range hosts {
 		s.Available[host.Boot] = host.AvailableBytes
@@ -112,36 +124,8 @@ func (r *Run) readServers(ctx context.Context) warmup.Servers {
 			}
 		}
 	}
-	if r.settling.spare > 0 && jit.Present(r.nodes) && r.jit.result.Cold == "" {
-		s.Nodes = r.cluster.Ask(ctx)
+	if r.status != nil {
+		s.Nodes = r.status(ctx)
 	}
 	return s
-}
-
-// roomToSettle returns warmup.Watch.Room.
-func (r *Run) roomToSettle() func(answered int64, in time.Duration) bool {
-	k := r.knobs
-	if r.settling.spare == 0 || r.can.Storage.LogGrower == nil {
-		return func(int64, time.Duration) bool { return true }
-	}
-	fits := r.logSpace()
-	return func(answered int64, in time.Duration) bool {
-		rate := max(float64(answered)/in.Seconds(), float64(k.PeakRate()))
-		const speedUp = 1.5 // of a closed loop that has not settled
-		ahead := speedUp * rate * (k.Measure + 2*time.Second).Seconds()
-		return float64(answered)*(1-k.Reads)*float64(k.MeanSize()) < spareBytes && fits(float64(answered)+ahead) == nil
-	}
-}
-
-// recordSettling records how the warm-up ended, and how the nodes grew after it.
-func (r *Run) recordSettling(_ context.Context, run *record.Run) {
-	s := &record.Settling{Awaited: r.settling.spare > 0}
-	s.Node, s.GrownBytes = r.usage.largestGrowth()
-	if out := r.settling.outcome; s.Awaited {
-		s.LeastS, s.Unsettled = r.knobs.Warmup.Seconds(), out.Unsettled
-	} else {
-		before, after := loadgen.StatusOf(r.nodes, s.Node), loadgen.StatusOf(r.window.closed, s.Node)
-		s.Filling = out.Filling && (after.Snapshot > before.Snapshot || before.First > 0 && after.First > before.First)
-	}
-	run.Settling = s
 }

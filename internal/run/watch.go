@@ -10,7 +10,6 @@ import (
 
 	"raftrig/internal/analysis/diagnosis"
 	"raftrig/internal/cluster"
-	"raftrig/internal/option/knobs"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/run/observe"
@@ -31,50 +30,55 @@ const silentWindow = 4 * time.Second
 // It takes no lock, so that it can watch another client's run.
 func Watch(ctx context.Context, t *target.Target, stderr io.Writer, window time.Duration) (*record.Run, error) {
 	defer terminal.Begin("connecting")()
-	options := Options{Target: t, Knobs: new(knobs.Knobs), Stderr: stderr}
-	first := New(options)
-	run, resumed, err := first.watch(ctx, window)
+	console := &console{out: stderr, product: t.Product.Name}
+	run, resumed, err := watchOnce(ctx, t, console, window)
 	if resumed && ctx.Err() == nil {
-		first.console.note("the cluster answered nothing for several seconds, and now answers again: starting over")
+		console.note("the cluster answered nothing for several seconds, and now answers again: starting over")
 		t.ForgetMembers()
-		run, _, err = New(options).watch(ctx, window)
+		run, _, err = watchOnce(ctx, t, console, window)
 	}
 	return run, err
 }
 
-// watch also reports whether a cluster that was silent at first answers at the end. The result then
+// watchOnce also reports whether a cluster that was silent at first answers at the end. The result then
 // has too short a window, and may lack members.
-func (r *Run) watch(ctx context.Context, window time.Duration) (_ *record.Run, resumed bool, err error) {
-	defer r.Close()
-	r.hosts, err = r.target.Hosts(ctx)
+func watchOnce(ctx context.Context, t *target.Target, console *console, window time.Duration) (_ *record.Run, resumed bool, err error) {
+	hosts, err := t.Hosts(ctx)
 	undiscovered := errors.Is(err, cluster.ErrSilent)
 	if err != nil && !undiscovered {
 		return nil, false, err
 	}
-	if err := r.connect(ctx); err != nil {
+	conn, err := connect(ctx, t, hosts)
+	if err != nil {
 		return nil, false, err
 	}
-	r.nodes = r.cluster.Ask(ctx)
-	silent, survey := undiscovered || r.isSilent(ctx), r.can.Observation.Survey
+	defer conn.cluster.System.Close()
+	nodes := conn.cluster.Ask(ctx)
+	silent, survey := undiscovered || allSilent(ctx, t.Product, nodes), conn.can.Observation.Survey
 	if silent {
 		window, survey = min(window, silentWindow), nil
-	} else if err := r.requireAnyAnswer(); err != nil {
+	} else if err := requireAnyAnswer(t, nodes); err != nil {
 		return nil, false, err
 	}
-	run, err := r.beginWatch(ctx)
+	emulation, err := openEmulation()
+	if err != nil {
+		return nil, false, err
+	}
+	run, err := describeWatched(t, len(hosts), nodes)
 	if err != nil {
 		return nil, false, err
 	}
 	surveyAgain := observe.Survey(ctx, survey)
 	run.Started = time.Now()
-	watch := observe.Start(ctx, r.sources(nil)...)
-	run.MeasuredS = r.countDown(ctx, window).Seconds()
+	sources := signalSources{conn: conn, nodes: nodes, emulation: emulation}
+	watch := observe.Start(ctx, sources.list(nil)...)
+	run.MeasuredS = countDown(ctx, window, console.note).Seconds()
 	watch.Close()
 	closing := loadgen.Polling(context.WithoutCancel(ctx))
-	after := r.cluster.Ask(closing)
+	after := conn.cluster.Ask(closing)
 	run.Observed = watch.Stop()
 	run.Cluster.LeaderAfter, run.Cluster.TermAfter = cluster.Recorded(after)
-	for _, n := range r.silentNodes(closing, after) {
+	for _, n := range silentNodes(closing, t.Product, after) {
 		run.Observed.Signals = append(run.Observed.Signals, record.Signal{Name: signals.Silent, Node: n.Node, Of: n.Addr, AtS: []float64{run.MeasuredS}, Values: []float64{1}})
 	}
 	if undiscovered {
@@ -86,17 +90,14 @@ func (r *Run) watch(ctx context.Context, window time.Duration) (_ *record.Run, r
 	return run, silent && anyAnswers(after), nil
 }
 
-// beginWatch describes the cluster as the watch finds it.
-func (r *Run) beginWatch(ctx context.Context) (run *record.Run, err error) {
-	if err := r.findEmulation(ctx); err != nil {
+// describeWatched describes the cluster as the watch finds it.
+func describeWatched(t *target.Target, hosts int, nodes []loadgen.NodeStatus) (run *record.Run, err error) {
+	run = &record.Run{Product: t.Product.Name, Knobs: record.Knobs{Groups: loadgen.GroupCount(nodes)}}
+	if run.Cluster, err = t.Describe(nodes, hosts); err != nil {
 		return nil, err
 	}
-	run = &record.Run{Product: r.product, Knobs: record.Knobs{Groups: loadgen.GroupCount(r.nodes)}}
-	if run.Cluster, err = r.target.Describe(r.nodes, len(r.hosts)); err != nil {
-		return nil, err
-	}
-	for i, n := range r.nodes {
-		if l := loadgen.Leading(r.nodes); n.Learner || l != nil && slices.Contains(l.Learners, n.Node) {
+	for i, n := range nodes {
+		if l := loadgen.Leading(nodes); n.Learner || l != nil && slices.Contains(l.Learners, n.Node) {
 			run.Cluster.Nodes[i].NonVoter = true
 		}
 	}
@@ -107,16 +108,16 @@ func anyAnswers(nodes []loadgen.NodeStatus) bool {
 	return slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err == nil })
 }
 
-// isSilent reports whether no node has answered or refused the client's settings, and some are silent.
-func (r *Run) isSilent(ctx context.Context) bool {
+// allSilent reports whether no node has answered or refused the client's settings, and some are silent.
+func allSilent(ctx context.Context, p loadgen.Product, nodes []loadgen.NodeStatus) bool {
 	refuses := func(n loadgen.NodeStatus) bool { return errors.As(n.Err, new(*loadgen.AccessError)) }
-	return !anyAnswers(r.nodes) && !slices.ContainsFunc(r.nodes, refuses) && r.silentNodes(ctx, r.nodes) != nil
+	return !anyAnswers(nodes) && !slices.ContainsFunc(nodes, refuses) && silentNodes(ctx, p, nodes) != nil
 }
 
 // silentNodes returns those that accept connections but have not answered. It requires a product
 // with discovery: the binary request of another may also time out on the port of another protocol.
-func (r *Run) silentNodes(ctx context.Context, nodes []loadgen.NodeStatus) (silent []loadgen.NodeStatus) {
-	if r.target.Product.Discover == nil {
+func silentNodes(ctx context.Context, p loadgen.Product, nodes []loadgen.NodeStatus) (silent []loadgen.NodeStatus) {
+	if p.Discover == nil {
 		return nil
 	}
 	flags := parallel.Map(nodes, func(n loadgen.NodeStatus) bool { return cluster.IsSilent(ctx, n.Addr, n.Err) })
@@ -129,13 +130,13 @@ func (r *Run) silentNodes(ctx context.Context, nodes []loadgen.NodeStatus) (sile
 }
 
 // requireAnyAnswer returns an error with a remedy if no node has answered.
-func (r *Run) requireAnyAnswer() error {
-	switch err := cluster.FirstError(r.nodes); {
-	case anyAnswers(r.nodes):
+func requireAnyAnswer(t *target.Target, nodes []loadgen.NodeStatus) error {
+	switch err := cluster.FirstError(nodes); {
+	case anyAnswers(nodes):
 		return nil
-	case r.target.Endpoints != "" || errors.As(err, new(*loadgen.AccessError)):
+	case t.Endpoints != "" || errors.As(err, new(*loadgen.AccessError)):
 		return err
-	case r.target.Product.Discover != nil:
+	case t.Product.Discover != nil:
 		return fmt.Errorf("no node answers (%w): name an existing cluster with ENDPOINTS=host:port, or start one (%s)", err, hint.Command("up"))
 	default:
 		return fmt.Errorf("no node answers (%w): start the cluster (%s)", err, hint.Command("up"))
@@ -143,9 +144,9 @@ func (r *Run) requireAnyAnswer() error {
 }
 
 // countDown shows the progress of a watch, and returns how long it lasted.
-func (r *Run) countDown(ctx context.Context, window time.Duration) time.Duration {
+func countDown(ctx context.Context, window time.Duration, note func(string)) time.Duration {
 	if !terminal.Live() {
-		r.console.note(fmt.Sprintf("%s %v; Ctrl-C answers early", terminal.WatchingLabel, window))
+		note(fmt.Sprintf("%s %v; Ctrl-C answers early", terminal.WatchingLabel, window))
 	}
 	ctx, cancel := context.WithTimeout(ctx, window)
 	defer cancel()

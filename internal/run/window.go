@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"raftrig/internal/cluster"
@@ -11,85 +12,108 @@ import (
 	"raftrig/record"
 )
 
-// window is the nodes' status at both ends of the measured window.
-type window struct {
-	opens          time.Time
+// windowStatus is the nodes' status at both ends of the measured window.
+type windowStatus struct {
 	opened, closed []loadgen.NodeStatus
-	// known is closed when opened is set.
-	known chan struct{}
-	// late is how long after opens a node's status arrived, if the node had to be asked again.
+	// late is how long after the window's start a node's status arrived, if the node had to be asked again.
 	late map[int]time.Duration
+}
+
+// coveredBy returns the seconds of a run's window that follow a node's opening status.
+func (w windowStatus) coveredBy(node int, run *record.Run) float64 {
+	return max(0, run.MeasuredS-w.late[node].Seconds())
+}
+
+// window asks the nodes for their status at both ends of the measured window, and keeps the record's
+// description of the cluster current: who leads, and who is absent.
+type window struct {
+	cluster *cluster.Cluster
+	initial []loadgen.NodeStatus // the status before the load
+	length  time.Duration
+	// faultsInjected says that nodes may be silent on purpose, so that waiting for them is futile.
+	faultsInjected bool
+	// openedKnown is closed when status.opened is set.
+	openedKnown chan struct{}
+
+	// mu guards the rest during the load, when checkpoints read it.
+	mu       sync.Mutex
+	opensAt  time.Time
+	status   windowStatus
+	recorded record.Cluster
+}
+
+// newWindow starts from the nodes' status before the load, and the description made from it.
+func newWindow(c *cluster.Cluster, initial []loadgen.NodeStatus, recorded record.Cluster, length time.Duration, faultsInjected bool) *window {
+	return &window{cluster: c, initial: initial, recorded: recorded, length: length, faultsInjected: faultsInjected, openedKnown: make(chan struct{})}
 }
 
 // shortestWait is how long the hosts' counters wait for the status if the window opens without notice.
 const shortestWait = 30 * time.Millisecond
 
-// observeStatusAtOpening records who leads as the measured window opens, and who is absent. A slow
-// node does not delay the later observers, whose readings must cover the window.
-func (r *Run) observeStatusAtOpening(ctx context.Context) (observer, error) {
-	w := &r.window
-	w.known = make(chan struct{})
+// openingObserver takes the status as the window opens. A slow node does not delay the later
+// observers, whose readings must cover the window.
+func (w *window) openingObserver(ctx context.Context) observer {
 	return observer{
 		windowDue: func(origin time.Time, warmup time.Duration) {
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			w.opens = origin.Add(warmup)
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			w.opensAt = origin.Add(warmup)
 		},
 		windowOpens: func() {
-			go r.takeOpeningStatus(ctx)
+			go w.takeOpeningStatus(ctx)
 			select {
-			case <-w.known:
-			case <-time.After(max(shortestWait, time.Until(w.opens)-loadgen.Notice/2)):
+			case <-w.openedKnown:
+			case <-time.After(max(shortestWait, time.Until(w.opensAt)-loadgen.Notice/2)):
 			}
 		},
-	}, nil
+		annotate: func(run *record.Run) {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			run.Cluster = w.recorded
+		},
+	}
 }
 
 // takeOpeningStatus waits for a slow node until the window closes. One that stays silent for all of it took no part.
-func (r *Run) takeOpeningStatus(ctx context.Context) {
-	w := &r.window
-	defer close(w.known)
-	nodes, retried := r.askAtEdge(ctx, min(loadgen.Notice+r.knobs.Measure, cluster.ChangeTimeout))
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	w.opened, w.late = nodes, map[int]time.Duration{}
+func (w *window) takeOpeningStatus(ctx context.Context) {
+	defer close(w.openedKnown)
+	nodes, retried := w.ask(ctx, min(loadgen.Notice+w.length, cluster.ChangeTimeout))
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.status.opened, w.status.late = nodes, map[int]time.Duration{}
 	for node, at := range retried {
-		w.late[node] = max(0, at.Sub(w.opens))
+		w.status.late[node] = max(0, at.Sub(w.opensAt))
 	}
-	leadership := nodes
+	beforeWindow := nodes
 	if len(retried) > 0 { // a late reply may already follow an election within the window
-		leadership = r.nodes
+		beforeWindow = w.initial
 	}
-	r.base.Cluster.LeaderBefore, r.base.Cluster.TermBefore = cluster.Recorded(leadership)
-	markAbsent(&r.base.Cluster, nodes, nil)
+	w.recorded.LeaderBefore, w.recorded.TermBefore = cluster.Recorded(beforeWindow)
+	markAbsent(&w.recorded, nodes, nil)
 }
 
-// observeStatusAtClosing does the same when the window has closed.
-func (r *Run) observeStatusAtClosing(ctx context.Context) (observer, error) {
+// closingObserver takes the status when the window has closed.
+func (w *window) closingObserver(ctx context.Context) observer {
 	return observer{windowCloses: func() {
-		<-r.window.known
-		nodes, _ := r.askAtEdge(ctx, cluster.ChangeTimeout)
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.window.closed = nodes
-		r.base.Cluster.LeaderAfter, r.base.Cluster.TermAfter = cluster.Recorded(nodes)
-		markAbsent(&r.base.Cluster, nodes, loadgen.Leading(r.window.opened))
-	}}, nil
+		<-w.openedKnown
+		nodes, _ := w.ask(ctx, cluster.ChangeTimeout)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.status.closed = nodes
+		w.recorded.LeaderAfter, w.recorded.TermAfter = cluster.Recorded(nodes)
+		markAbsent(&w.recorded, nodes, loadgen.Leading(w.status.opened))
+	}}
 }
 
-// askAtEdge waits for the nodes that have taken part so far, unless the script makes nodes silent.
-func (r *Run) askAtEdge(ctx context.Context, patience time.Duration) ([]loadgen.NodeStatus, map[int]time.Time) {
-	return r.cluster.AskPatiently(ctx, patience, func(node int) bool {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		n := r.base.Cluster.Node(node)
-		return n != nil && n.Err == "" && n.Absent == "" && (r.script == nil || r.script.injector == nil)
+// ask requests the status, and asks the nodes that have taken part so far again until patience runs
+// out. It also returns when each such repeated request was answered.
+func (w *window) ask(ctx context.Context, patience time.Duration) ([]loadgen.NodeStatus, map[int]time.Time) {
+	return w.cluster.AskPatiently(ctx, patience, func(node int) bool {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		n := w.recorded.Node(node)
+		return n != nil && n.Err == "" && n.Absent == "" && !w.faultsInjected
 	})
-}
-
-// coveredBy returns the seconds of a run's window that follow a node's opening status.
-func (w *window) coveredBy(node int, run *record.Run) float64 {
-	return max(0, run.MeasuredS-w.late[node].Seconds())
 }
 
 // markAbsent marks the nodes that answered before the run but take no part in it. Such a node does

@@ -27,21 +27,12 @@ func (c *command) load(ctx context.Context, args []string) error {
 		return err
 	}
 
-	r := run.New(options)
-	defer r.Close()
-	if err := r.Prepare(ctx); err != nil {
-		return err
-	}
-	if err := r.Measure(ctx); err != nil {
-		return err
-	}
-	result := r.Check(ctx)
-	files, writeErr := r.Write(result) // before the summary, whose reader may be gone
-
-	if err := c.printRun(result, files, writeErr); err != nil {
-		return err
-	}
-	return outcome(result)
+	return run.Run(ctx, options, func(r run.Result) error {
+		if err := c.printRun(r.Record, r.Files, r.WriteErr); err != nil {
+			return err
+		}
+		return outcome(r.Record)
+	})
 }
 
 // parseRun parses the command line of a run. The options are usable even after an error.

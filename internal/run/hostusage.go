@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"raftrig/internal/fault"
 	"raftrig/internal/host/cpuidle"
 	"raftrig/internal/host/cputime"
+	"raftrig/loadgen"
 	"raftrig/record"
 )
 
@@ -23,10 +23,10 @@ const (
 // hostUsage reads the counters of the run's hosts at both ends of the measured window. Its members
 // are numbered as in record.HostShare: 0 is this client, and a node has its own number.
 type hostUsage struct {
-	product string
-	fleet   *fault.Fleet // reads the nodes' hosts; nil if they are this one
-	members []int        // this client and the nodes that answer
-	isLocal map[int]bool // by member
+	hosts    nodeHosts
+	runsHere func(node int) bool
+	members  []int        // this client and the nodes that answer
+	isLocal  map[int]bool // by member
 
 	remote   [2]func() map[int]cputime.Counters // each waits for the fleet's answer
 	requests [2]cputime.Request                 // known when that has come
@@ -49,38 +49,47 @@ func (h *localHost) read(product string, end int) cputime.Counters {
 		bursts = h.bursts()
 	}
 	c := cputime.Read(product, os.Getpid())
-	if c.Bursts = bursts; end == opening {
+	c.Bursts = bursts
+	if end == opening {
 		h.bursts = c.WatchBursts()
 	}
 	return c
 }
 
-func (r *Run) observeHosts(context.Context) (observer, error) {
+// newHostUsage follows this client's host, and those of the nodes that have answered.
+func newHostUsage(hosts nodeHosts, conn *connection, nodes []loadgen.NodeStatus) *hostUsage {
 	u := &hostUsage{
-		product: r.product, fleet: r.nodeHosts, members: []int{0}, isLocal: map[int]bool{0: true},
-		clients: map[int][2]cputime.Counters{}, peakMemory: map[int]int64{},
+		hosts: hosts, members: []int{0}, isLocal: map[int]bool{0: true},
+		runsHere: func(node int) bool { return conn.target.RunsHere(conn.hosts[node-1]) },
+		clients:  map[int][2]cputime.Counters{}, peakMemory: map[int]int64{},
 	}
-	for _, n := range r.nodes {
+	for _, n := range nodes {
 		if n.Err == nil {
-			u.addNode(n.Node, r.target.RunsHere(r.hosts[n.Node-1]))
+			u.addNode(n.Node)
 		}
 	}
-	r.usage = u
-	return observer{windowOpens: func() { u.read(opening) }, windowCloses: func() { u.read(closing) }}, nil
+	return u
 }
 
-func (u *hostUsage) addNode(node int, runsHere bool) {
-	u.members = append(u.members, node)
-	u.isLocal[node] = u.fleet == nil && runsHere
+func (u *hostUsage) observer() observer {
+	return observer{windowOpens: func() { u.read(opening) }, windowCloses: func() { u.read(closing) }}
 }
+
+func (u *hostUsage) addNode(node int) {
+	u.members = append(u.members, node)
+	u.isLocal[node] = !u.hosts.remote() && u.runsHere(node)
+}
+
+// addClient takes the readings that another client has made of its own host.
+func (u *hostUsage) addClient(member int, readings [2]cputime.Counters) { u.clients[member] = readings }
 
 // read takes the reading at one end of the window. It does not wait for a fleet's hosts.
 func (u *hostUsage) read(end int) {
-	if u.fleet != nil {
+	if u.hosts.remote() {
 		answer := make(chan map[int]cputime.Counters, 1)
 		go func() {
 			sent := time.Now()
-			counters := askCounters[cputime.Counters](u.fleet, u.product, 0)
+			counters := u.hosts.remoteCounters(context.Background())
 			u.requests[end] = cputime.Request{Sent: sent, Answered: time.Now()}
 			answer <- counters
 		}()
@@ -88,7 +97,7 @@ func (u *hostUsage) read(end int) {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.local[end] = u.localHost.read(u.product, end).With(u.ended)
+	u.local[end] = u.localHost.read(u.hosts.product, end).With(u.ended)
 }
 
 // saveServers remembers what the local servers have used, because a process that ends takes its
@@ -96,7 +105,7 @@ func (u *hostUsage) read(end int) {
 func (u *hostUsage) saveServers() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.ended = cputime.ReadWithoutTraffic(u.product, os.Getpid()).With(u.ended)
+	u.ended = cputime.ReadWithoutTraffic(u.hosts.product, os.Getpid()).With(u.ended)
 	u.notePeaks(u.ended)
 	u.ended.ThrottledS, u.ended.Restrictions = 0, nil // the script has caused those
 }
@@ -143,7 +152,7 @@ func (u *hostUsage) readings(member int, run *record.Run) [2]cputime.Counters {
 	switch boot := both[opening].Boot; {
 	case boot != "" && boot == both[closing].Boot:
 		cputime.Place(&both, cputime.Taken(both, u.requests), run)
-	case u.fleet != nil && len(run.Faults) == 0: // its host did not answer
+	case u.hosts.remote() && len(run.Faults) == 0: // its host did not answer
 		both[opening].LateS = run.MeasuredS
 	}
 	return both
@@ -155,9 +164,8 @@ func placeLocal(both [2]cputime.Counters, run *record.Run) [2]cputime.Counters {
 	return both
 }
 
-// recordHostUsage records where each host's CPU time went in the window, and what each node cost.
-func (r *Run) recordHostUsage(_ context.Context, run *record.Run) {
-	u := r.usage
+// record records where each host's CPU time went in the window, and what each node cost.
+func (u *hostUsage) record(run *record.Run) {
 	members, readings := slices.Clone(u.members), maps.Clone(u.clients)
 	byMember := [2]map[int]cputime.Counters{{}, {}}
 	for _, m := range u.members {
