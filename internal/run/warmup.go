@@ -101,7 +101,7 @@ func (w *warmupWatch) record(run *record.Run, usage *hostUsage, before, after []
 // serverReader reads the servers' memory, CPU time and compilers for a warmupWatch.
 type serverReader struct {
 	hosts    nodeHosts
-	existing bool // the cluster's processes are not on this host, or not ours to read
+	existing bool // raftrig did not start the cluster, and cannot read its processes
 	// status is nil unless the warm-up also waits for the servers' JIT compilers.
 	status func(context.Context) []loadgen.NodeStatus
 }

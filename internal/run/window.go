@@ -66,6 +66,7 @@ func (w *window) openingObserver(ctx context.Context) observer {
 			case <-time.After(max(shortestWait, time.Until(w.opensAt)-loadgen.Notice/2)):
 			}
 		},
+		// This replaces the description of the cluster from before the load.
 		annotate: func(run *record.Run) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
