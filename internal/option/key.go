@@ -3,6 +3,8 @@ package option
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"time"
 )
 
 // Key names an option. The table has one for each row, spelled as the user spells the option. Its
@@ -12,6 +14,8 @@ type Key interface {
 	String() string
 	// Is returns NAME=value.
 	Is(value any) string
+	// Cleared returns the option without a value, which makes its default apply.
+	Cleared() Var
 	// Row returns the option's row, or nil for a variable that the table lacks.
 	Row() *Option
 }
@@ -31,9 +35,36 @@ func (k TextKey) String() string      { return k.name }
 func (k TextKey) Is(value any) string { return fmt.Sprint(k.name, "=", value) }
 func (k TextKey) Row() *Option        { return Lookup(k.name) }
 
+func (k TextKey) Cleared() Var { return Var{Name: k.name} }
+
+// To returns the option with a value.
+func (k TextKey) To(value string) Var { return Var{k.name, value} }
+
+// To returns the option with a value.
+func (k NumberKey) To(n int) Var { return Var{k.name, strconv.Itoa(n)} }
+
+// To returns the option with a value.
+func (k DurationKey) To(d time.Duration) Var { return Var{k.name, d.String()} }
+
+// To returns the option with a value.
+func (k BoolKey) To(on bool) Var {
+	if on {
+		return Var{k.name, "1"}
+	}
+	return Var{k.name, "0"}
+}
+
 // In reports whether one of the keys has that name.
 func In(name string, keys ...Key) bool {
 	return slices.ContainsFunc(keys, func(k Key) bool { return k.String() == name })
+}
+
+// Clear returns the options without their values.
+func Clear(keys ...Key) (vars []Var) {
+	for _, k := range keys {
+		vars = append(vars, k.Cleared())
+	}
+	return vars
 }
 
 // PerRun returns the knobs that most plans set for each of their runs.

@@ -118,12 +118,17 @@ var (
 // Options that the built-in products declare in their builtin.mk, and that Go reads.
 var (
 	APPOINTED_LEADER = Named("APPOINTED_LEADER")
+	CACHE            = BoolKey{Named("CACHE")}
+	MAX_ENTRIES_SIZE = NumberKey{Named("MAX_ENTRIES_SIZE")}
+	PIPELINE         = NumberKey{Named("PIPELINE")}
 	HEARTBEAT        = Named("HEARTBEAT")
 	WORKLOAD         = Named("WORKLOAD")
 )
 
 // Variables of the group Makefile that Go reads.
 var (
+	AS         = Named("AS")
+	OF         = Named("OF")
 	EMULATION  = Named("EMULATION")
 	KINDS      = Named("KINDS")
 	SERVER_BIN = Named("SERVER_BIN")

@@ -50,6 +50,7 @@ var (
 	BURST         = Load.number(Option{Name: "BURST"})
 	CONNS         = Load.number(Option{Name: "CONNS"})
 	KEYS          = Load.number(Option{Name: "KEYS"})
+	LANES         = Load.number(Option{Name: "LANES"})
 	LEADER        = Load.number(Option{Name: "LEADER"})
 	MAX_INFLIGHT  = Load.number(Option{Name: "MAX_INFLIGHT"})
 	DEGRADED      = Load.boolean(Option{Name: "DEGRADED"})

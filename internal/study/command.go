@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/study/engine"
 	"raftrig/rig"
@@ -102,11 +103,11 @@ func (c *Command) Shorten(ctx context.Context, s *Subject, warmup, measure time.
 		return
 	}
 	if cold, err := s.Cold(ctx); !s.Options().Has(option.WARMUP) && (err != nil || cold <= time.Second) { // a Makefile need not declare COLD
-		s.AddKnob(option.WARMUP.Is(warmup))
+		s.Fix(spec.Run{Load: spec.Load{Warmup: spec.Is(warmup)}})
 		s.shortened = true
 	}
 	if !s.Options().Has(option.MEASURE) {
-		s.AddKnob(option.MEASURE.Is(measure))
+		s.Fix(spec.Run{Load: spec.Load{Measure: spec.Is(measure)}})
 	}
 }
 

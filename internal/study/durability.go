@@ -7,6 +7,7 @@ import (
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/system/exit"
 	"raftrig/record"
 )
@@ -65,8 +66,7 @@ func (c *Command) shareDurability(ctx context.Context, subjects []*Subject) erro
 	}
 	c.Notef("measuring with DURABLE=%s, because %s", durable, why)
 	for _, s := range known {
-		s.Knobs = slices.DeleteFunc(s.Knobs, func(k string) bool { return k == option.DURABLE.Is("") })
-		s.AddKnob(option.DURABLE.Is(durable))
+		s.Fix(spec.Run{Servers: spec.Servers{Durable: spec.Is(spec.Durability(durable))}})
 	}
 	return nil
 }

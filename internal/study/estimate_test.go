@@ -14,6 +14,7 @@ import (
 	"raftrig/internal/catalog"
 	"raftrig/internal/fault"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/study/engine"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -61,7 +62,7 @@ func (x *sleeper) Cold(context.Context) (time.Duration, error) { return x.cold, 
 func (x *sleeper) Free(context.Context) error                  { return nil }
 func (x *sleeper) Build(context.Context) error                 { return nil }
 
-func (x *sleeper) Fresh(_ context.Context, use func() error, _ ...string) error {
+func (x *sleeper) Fresh(_ context.Context, _ spec.Servers, use func() error) error {
 	time.Sleep(x.start)
 	x.used = false
 	return use()

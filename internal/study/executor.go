@@ -8,6 +8,7 @@ import (
 
 	"raftrig/internal/fault"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/study/engine"
 	"raftrig/record"
@@ -30,13 +31,13 @@ type Executor interface {
 	FaultsRate(context.Context) (int64, error)
 	Durabilities(context.Context) []string
 	SearchSpace(context.Context) (rig.SearchSpace, error)
-	Make(ctx context.Context, target string, options ...string) error
+	Make(ctx context.Context, target string, options ...option.Var) error
 	Lacks(ctx context.Context, kinds []fault.Kind) (map[fault.Kind]string, error)
 
 	Free(context.Context) error
 	Build(context.Context) error
-	Variant(ctx context.Context, side, as string) ([]string, error)
-	Fresh(ctx context.Context, use func() error, options ...string) error
+	Variant(ctx context.Context, side, as string) ([]option.Var, error)
+	Fresh(ctx context.Context, servers spec.Servers, use func() error) error
 	Nodes(context.Context) ([]engine.Node, error)
 	// Measure makes a run on the current cluster, unless ready refuses its nodes. With an
 	// error, the result may still have the record of a run that ended early.
@@ -46,32 +47,29 @@ type Executor interface {
 // OnFleet returns the Executor of real clusters.
 func OnFleet(eng *engine.Engine) Executor { return fleetExecutor{eng} }
 
-// ClosedLoop is the load that finds a product's throughput.
-func ClosedLoop() []string { return []string{"MODE=closed", "THREADS=100"} }
-
-// OpenLoop is the load at a rate.
-func OpenLoop(rate int64) []string { return []string{"MODE=open", fmt.Sprint("RATE=", rate)} }
+// ThroughputThreads is the number of outstanding requests of the closed loop that finds a product's throughput.
+const ThroughputThreads = 100
 
 // LeaderCrash is a step that keeps the killed leader down until its successor serves, because a node
 // that returns before the election takes part in it.
-func LeaderCrash(s *Subject, nodes int) string {
+func LeaderCrash(s *Subject, nodes int) fault.Script {
 	if o := s.Options(); nodes < 3 || o.Applies(option.APPOINTED_LEADER) && o.Has(option.APPOINTED_LEADER) { // there can be no successor
-		return "calm kill leader for 5s"
+		return fault.MustParse("calm kill leader for 5s")
 	}
-	return "calm kill leader until served"
+	return fault.MustParse("calm kill leader until served")
 }
 
 type fleetExecutor struct{ *engine.Engine }
 
 func (x fleetExecutor) Measure(ctx context.Context, job Job, ready func([]engine.Node) error) (r Result, err error) {
-	point := &engine.Point{Name: job.Name, Knobs: slices.Clone(job.Load), Down: job.Down, Second: job.Second, Waited: &r.Waited}
+	point := &engine.Point{Name: job.Name, Load: job.Load, Down: job.Down, Second: job.Second, Waited: &r.Waited}
 	point.Ready = func(nodes []engine.Node) error {
 		err := ready(nodes)
 		if job.Ready != nil {
 			job.Ready(nodes)
 		}
 		if job.Script != nil {
-			point.Knobs = append(point.Knobs, "FAULTS="+job.Script(len(nodes)))
+			point.Load.Faults.Set(job.Script(len(nodes)))
 		}
 		return err
 	}

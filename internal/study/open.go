@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/study/engine"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/text/typed"
@@ -30,7 +30,7 @@ func (c *Command) Searched() (*Subject, Floor, error) {
 	given := option.Set{}.With(c.Knobs...).Get(option.SLO)
 	slo, _ := record.ParseSLO(given.Value) // the client reports one that is malformed
 	if len(slo.Rates()) > 0 {
-		c.Knobs[slices.Index(c.Knobs, given.String())] = option.SLO.Is(slo.Latencies())
+		c.Fix(spec.Run{Load: spec.Load{SLO: spec.Is(slo.Latencies())}})
 	}
 	s, err := c.Subject()
 	if err != nil {
@@ -82,9 +82,10 @@ func (c *Command) knobsOf(p *rig.Product) []string {
 	switch {
 	case option.ComparisonNamed(c.Options.Command()).Scope != option.AllProducts:
 	case !p.Library():
-		knobs = slices.DeleteFunc(knobs, func(k string) bool { return strings.HasPrefix(k, option.FRONTEND.Is("")) })
+		knobs = Without(knobs, option.FRONTEND)
 	case !c.Options.Given(option.FRONTEND):
-		knobs = append(knobs, option.FRONTEND.Is(c.Options.OrDefault(option.FRONTEND)))
+		frontend := spec.Frontend(c.Options.OrDefault(option.FRONTEND))
+		knobs = fixed(knobs, spec.Run{Servers: spec.Servers{Frontend: spec.Is(frontend)}})
 	}
 	return knobs
 }
@@ -106,10 +107,4 @@ func (c *Command) defaultRest(usual time.Duration) time.Duration {
 		return 0
 	}
 	return usual
-}
-
-// AddKnob adds an option, as NAME=value, to all of the subject's runs.
-func (s *Subject) AddKnob(knob string) {
-	s.Knobs = append(slices.Clone(s.Knobs), knob)
-	s.Engine.Knobs = s.Knobs
 }

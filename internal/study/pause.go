@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -13,8 +12,10 @@ import (
 
 	"raftrig/internal/cluster"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/study/engine"
 	"raftrig/internal/system/exit"
+	"raftrig/loadgen"
 	"raftrig/record"
 )
 
@@ -22,8 +23,7 @@ import (
 // the node that LEADER names, or else the current leader. It fails unless the leader was paused and resumed.
 func (x fleetExecutor) measurePaused(ctx context.Context, point *engine.Point, length time.Duration, r *Result) (err error) {
 	named := cmp.Or(option.Set{}.With(x.Knobs...).Text(option.LEADER), "0")
-	length += min(length, UntilNextSend(slices.Concat(x.Knobs, point.Knobs)))
-	point.Knobs = append(point.Knobs, "LEADER="+named)
+	length += min(length, UntilNextSend(point.Load, x.Options()))
 
 	var leader, measured int
 	ready := point.Ready
@@ -34,6 +34,7 @@ func (x fleetExecutor) measurePaused(ctx context.Context, point *engine.Point, l
 		if leader, err = strconv.Atoi(named); err != nil || leader < 0 || leader > len(nodes) {
 			return exit.Usagef("LEADER=%s: expected a node from 1 to %d, or 0", named, len(nodes))
 		}
+		point.Load.Leader.Set(leader)
 		if leader == 0 {
 			leader, _ = cluster.Leader(nodes)
 		}
@@ -66,16 +67,19 @@ func (x fleetExecutor) measurePaused(ctx context.Context, point *engine.Point, l
 }
 
 // UntilNextSend is how long a paused leader may go without a request. A pause is that much longer,
-// because otherwise no request would wait for all of its length. The last of two knobs counts.
-func UntilNextSend(knobs []string) time.Duration {
+// because otherwise no request would wait for all of its length.
+func UntilNextSend(load spec.Load, user option.Set) time.Duration {
 	const lag = 2 * time.Millisecond
-	load := option.Set{}.With(knobs...)
-	rate, _ := strconv.Atoi(load.Text(option.RATE))
+	rate, _ := load.Rate.Get()
 	if rate <= 0 {
 		return lag
 	}
-	gap := time.Duration(max(1, load.Int(option.BURST))) * time.Second / time.Duration(rate)
-	if strings.EqualFold(load.Text(option.ARRIVAL), "poisson") {
+	gap := time.Duration(max(1, load.Burst.Resolve(user.Int(option.BURST)))) * time.Second / time.Duration(rate)
+	arrival := loadgen.Uniform
+	if strings.EqualFold(user.Text(option.ARRIVAL), loadgen.Poisson.String()) {
+		arrival = loadgen.Poisson
+	}
+	if load.Arrival.Resolve(arrival) == loadgen.Poisson {
 		gap *= 10 // one gap in 22,000 is longer
 	}
 	return gap + lag

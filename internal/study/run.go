@@ -10,10 +10,12 @@ import (
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/study/engine"
 	"raftrig/internal/text/secret"
+	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/rig"
 )
@@ -119,7 +121,7 @@ func (p *Plan) prepare(ctx context.Context) error {
 			err = s.Build(ctx)
 		}
 		if err == nil && s.Variant != "" {
-			if s.servers, err = s.Executor.Variant(ctx, s.Variant, s.Name); err != nil {
+			if s.variant, err = s.Executor.Variant(ctx, s.Variant, s.Name); err != nil {
 				err = fmt.Errorf("%s: %w", s.Side(), err)
 			}
 		}
@@ -155,7 +157,9 @@ func (p *Plan) onCluster(ctx context.Context, s *Subject, job Job, use func() er
 	if p.Cluster == Running {
 		return use()
 	}
-	return s.Fresh(ctx, use, slices.Concat(s.servers, job.Servers)...)
+	servers := job.Servers
+	servers.Settings = slices.Concat(s.variant, servers.Settings)
+	return s.Fresh(ctx, servers, use)
 }
 
 // session makes a run, and the following ones that use the same cluster.
@@ -213,13 +217,22 @@ func (p *Plan) session(ctx context.Context, s *Subject, job Job) error {
 	return nil
 }
 
+// pace returns the pacing of the subject's next run. All runs keep the first one's, which otherwise
+// depends on the host's load.
+func (s *Subject) pace() (pace spec.Value[loadgen.Pace]) {
+	switch {
+	case len(s.Results) > 0 && !s.Options().Given(option.PACE):
+		return spec.RecordedPace(s.identity()["pace"])
+	case s.Options().Has(option.PACE) && Chosen(s, option.PACE) == "":
+		pace.Clear()
+	}
+	return pace
+}
+
 // measure makes one run on the current cluster.
 func (p *Plan) measure(ctx context.Context, s *Subject, job Job) (Result, error) {
-	// All runs keep the first one's pacing, which otherwise depends on the host's load.
-	if len(s.Results) > 0 && !s.Options().Given(option.PACE) {
-		job.Load = append([]string{"PACE=" + s.identity()["pace"]}, job.Load...)
-	} else if s.Options().Has(option.PACE) && Chosen(s, option.PACE) == "" {
-		job.Load = append([]string{option.PACE.Is("")}, job.Load...)
+	if job.Load.Pace.Inherited() {
+		job.Load.Pace = s.pace()
 	}
 	r, err := s.Measure(ctx, job, func(nodes []engine.Node) error {
 		if p.Cluster == PerRun { // its record is checked, and a failure there costs one run

@@ -4,15 +4,17 @@ import (
 	"fmt"
 	"time"
 
+	"raftrig/internal/fault"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 )
 
 // Scheduled is the part of a strategy that makes the runs of a sheet in order.
 type Scheduled struct {
 	*Sheet
 	Subject *Subject
-	// Load is added to every run, and Length is its window, or 0 for MEASURE.
-	Load   []string
+	// Faults is the script of every run, and Length is its window, or 0 for MEASURE.
+	Faults spec.Value[fault.Script]
 	Length time.Duration
 }
 
@@ -34,7 +36,7 @@ func (s *Scheduled) Next(*Subject) (Job, bool) {
 		return Job{}, false
 	}
 	job := s.Left()[0].Job(s.Subject, len(s.Subject.Results)+len(s.Left()))
-	job.Load = append(job.Load, s.Load...)
+	job.Load.Faults = s.Faults
 	return job, true
 }
 

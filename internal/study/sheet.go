@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"raftrig/internal/option/spec"
 	"raftrig/internal/study/engine"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/filelock"
@@ -60,7 +61,9 @@ func (s Slot) Kind() string {
 // Job returns the slot as the next of a subject's runs, of which there are that many in all.
 func (s Slot) Job(subject *Subject, runs int) Job {
 	progress := fmt.Sprintf("%s run %d of %d  ", subject.Name, len(subject.Results)+1, runs)
-	return Job{Kind: s.Kind(), Name: s.Kind(), Load: append(OpenLoop(s.Rate), fmt.Sprint("SEED=", s.Seed)), Progress: progress}
+	load := spec.OpenLoop(s.Rate)
+	load.Seed.Set(s.Seed)
+	return Job{Kind: s.Kind(), Name: s.Kind(), Load: load, Progress: progress}
 }
 
 // Validate checks the rates and the repeats.

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/fault"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/study/engine"
 	"raftrig/record"
@@ -47,10 +49,10 @@ type Job struct {
 	Kind string
 	// Order ranks the subjects' next jobs: the lowest runs first, then the first subject's.
 	Order []int
-	// Servers are options of a fresh cluster, and Load those of the client, as NAME=value.
-	Servers, Load []string
-	// Script returns the run's fault script for a cluster of that size. It may be nil.
-	Script func(nodes int) string
+	// Run is what the strategy decides about it. Its Servers apply only if the plan starts the cluster.
+	spec.Run
+	// Script returns the run's fault script for a cluster of that size, which replaces Load.Faults. It may be nil.
+	Script func(nodes int) fault.Script
 	// ExactWarmup keeps the runner from lengthening the warm-up for servers that start slowly.
 	ExactWarmup bool
 	// Check fails a run that the strategy cannot use. It may be nil.
@@ -73,7 +75,7 @@ type Job struct {
 
 // leavesClusterFor reports whether the next job can use the cluster after this one.
 func (j Job) leavesClusterFor(next Job) bool {
-	return slices.Equal(j.Servers, next.Servers) && (j.Down == nil || slices.Equal(j.Down, next.Down))
+	return j.Servers.Equal(next.Servers) && (j.Down == nil || slices.Equal(j.Down, next.Down))
 }
 
 // Result is a finished run. Its Run is nil for a row of a [Sheet] whose record is gone.

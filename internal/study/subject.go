@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/results"
 	"raftrig/internal/study/engine"
 	"raftrig/internal/text/listing"
@@ -25,7 +26,7 @@ type Subject struct {
 	Engine *engine.Engine
 	// Name is unique in the plan. It is the Product, unless that appears twice.
 	Name, Product string
-	// Knobs are the options of all its runs, as NAME=value.
+	// Knobs are the options of all its runs, as NAME=value: the user's, and those of [Subject.Fix]. A stored plan has them in this form.
 	Knobs []string
 	// Variant selects another build or server flags, as in [engine.Engine.Variant].
 	Variant string
@@ -48,7 +49,7 @@ type Subject struct {
 	// shortened means that the WARMUP in Knobs is the plan's, and not the user's.
 	shortened bool
 	older     *olderPlan
-	servers   []string                   // the options that select its Variant
+	variant   []option.Var               // the options that select its Variant
 	first     map[string]record.Identity // by scope
 }
 

@@ -3,18 +3,16 @@ package study
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/record"
 )
 
 // clientWarmup is the client's default.
 const clientWarmup = 10 * time.Second
-
-func isWarmup(knob string) bool { return strings.HasPrefix(knob, option.WARMUP.Is("")) }
 
 // maxRelapses is how often a job is repeated because the cluster had not settled after all.
 const maxRelapses = 2
@@ -51,60 +49,56 @@ func (p *Plan) relapse(r Result) string {
 }
 
 // loadOf returns a job's load with the warm-up that it needs. previous is the cluster's last run, or nil.
-func (s *Subject) loadOf(ctx context.Context, job Job, previous *record.Run) []string {
-	if job.Repeat && previous != nil && previous.JIT != nil && previous.Cold() == "" {
-		return append(slices.Clone(s.settled(ctx, job, job.Load)), s.WithFlag("-still-warm"))
+func (s *Subject) loadOf(ctx context.Context, job Job, previous *record.Run) spec.Load {
+	load := job.Load
+	load.StillWarm = job.Repeat && previous != nil && previous.JIT != nil && previous.Cold() == ""
+	if !load.StillWarm {
+		load.Warmup = s.warmup(ctx, job, previous == nil)
 	}
-	return s.settled(ctx, job, s.warmed(ctx, job, previous == nil))
+	if s.mustSettle(ctx, job, load) {
+		load.WarmJIT.Set(true)
+	}
+	return load
 }
 
-// warmed returns a job's load with a warm-up that suits servers with a JIT compiler. The
-// measured client does the warming, because a new connection can invalidate compiled code:
-// a run on a fresh cluster gets the product's COLD, and a later one half of it.
-func (s *Subject) warmed(ctx context.Context, job Job, fresh bool) []string {
+// warmup returns one that suits servers with a JIT compiler. The measured client does the warming,
+// because a new connection can invalidate compiled code: a run on a fresh cluster gets the product's
+// COLD, and a later one half of it.
+func (s *Subject) warmup(ctx context.Context, job Job, fresh bool) spec.Value[time.Duration] {
+	planned := job.Load.Warmup
 	if job.ExactWarmup || Chosen(s, option.WARMUP) != "" {
-		return job.Load
+		return planned
 	}
 	cold, err := s.Cold(ctx)
 	if err != nil || cold <= time.Second { // a Makefile need not declare COLD, and 1s is its default
-		return job.Load
+		return planned
 	}
-	load := slices.Clone(job.Load)
-	if i := slices.IndexFunc(load, isWarmup); i >= 0 {
+	if least, ok := planned.Get(); ok {
 		if !fresh {
 			cold = max(time.Second, (cold / 2).Truncate(time.Second))
 		}
-		if own := (option.Set{}).With(load[i]).Duration(option.WARMUP, cold); own < cold {
-			load[i] = "WARMUP=" + cold.String()
-		}
-		return load
+		return spec.Is(max(least, cold))
 	}
 	// The job leaves the warm-up to the user, so all runs have the same, including stored ones.
-	switch {
-	case cold <= clientWarmup || s.Options().From().Has(option.WARMUP):
-		return load
-	case s.identity()["warmup_s"] != "":
-		return append(load, "WARMUP="+s.identity()["warmup_s"]+"s")
+	if cold <= clientWarmup || s.Options().From().Has(option.WARMUP) {
+		return planned
 	}
-	return append(load, "WARMUP="+cold.String())
+	if stored, err := time.ParseDuration(s.identity()["warmup_s"] + "s"); err == nil {
+		return spec.Is(stored)
+	}
+	return spec.Is(cold)
 }
 
-// settled keeps the client from taking a WARMUP that the plan chose for the user's, which would
-// turn off its wait for the cluster to settle. A job's exact warm-up waits only for a JVM.
-func (s *Subject) settled(ctx context.Context, job Job, load []string) []string {
-	if !s.shortened && (!slices.ContainsFunc(load, isWarmup) || Chosen(s, option.WARMUP) != "") {
-		return load
+// mustSettle reports whether the client must be told to wait until the cluster has settled. It does so
+// by itself only without a WARMUP, and would take one that the plan chose for the user's. A job's exact
+// warm-up waits only for a JVM.
+func (s *Subject) mustSettle(ctx context.Context, job Job, load spec.Load) bool {
+	if !s.shortened && (load.Warmup.Inherited() || Chosen(s, option.WARMUP) != "") {
+		return false
 	}
 	if cold, err := s.Cold(ctx); job.ExactWarmup && (err != nil || cold <= time.Second) {
-		return load
+		return false
 	}
-	if given := s.Options().Text(option.WARM_JIT); given != "" && !strings.EqualFold(given, "auto") {
-		return load
-	}
-	return append(slices.Clone(load), "WARM_JIT=1")
-}
-
-// WithFlag returns the option that adds a flag of the client to the user's.
-func (s *Subject) WithFlag(flag string) string {
-	return "FLAGS=" + s.Options().Text(option.FLAGS) + " " + flag
+	given := s.Options().Text(option.WARM_JIT)
+	return given == "" || strings.EqualFold(given, "auto")
 }

@@ -26,6 +26,7 @@ import (
 
 	"raftrig/aeron/model"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/results"
 	"raftrig/internal/study/engine"
 	"raftrig/internal/system/owned"
@@ -262,7 +263,7 @@ func (c *command) calibrate() (any, error) {
 		}
 	}
 
-	e.Knobs = append([]string{"MODE=closed", "THREADS=100"}, e.Knobs...)
+	e.Knobs = append(spec.Run{Load: spec.ClosedLoop(100)}.Options(), e.Knobs...)
 	var counting sync.WaitGroup
 	var counted error
 	begin := sync.OnceFunc(func() {
@@ -271,7 +272,7 @@ func (c *command) calibrate() (any, error) {
 		})
 	})
 	point := &engine.Point{
-		Knobs: []string{"WARMUP=2s", fmt.Sprintf("MEASURE=%v", time.Duration(c.runs)*c.each+3*time.Second)},
+		Load: spec.Load{Warmup: spec.Is(2 * time.Second), Measure: spec.Is(time.Duration(c.runs)*c.each + 3*time.Second)},
 		Ready: func(nodes []engine.Node) error {
 			m.Leader = nodes[0].Leader
 			return nil
@@ -283,7 +284,7 @@ func (c *command) calibrate() (any, error) {
 		},
 	}
 	var run engine.Result
-	err = e.Fresh(ctx, func() (err error) {
+	err = e.Fresh(ctx, spec.Servers{}, func() (err error) {
 		run, err = e.One(ctx, point)
 		return err
 	})

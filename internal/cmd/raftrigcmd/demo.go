@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/report/summary"
@@ -104,7 +105,7 @@ func (s *session) demo() error {
 	var closed, open *record.Run
 	err := s.onDemoCluster(func(p *rig.Product) (err error) {
 		s.printf("\n== closed loop: 100 requests outstanding\n")
-		if closed, _, err = s.demoRun(p, study.ClosedLoop()); err != nil {
+		if closed, _, err = s.demoRun(p, spec.Run{Load: spec.ClosedLoop(study.ThroughputThreads)}.Options()); err != nil {
 			return err
 		}
 		rate := max(1, min(int(closed.Throughput())/20, demoMaxRate))
@@ -170,7 +171,7 @@ func (s *session) calm() error {
 			if err := s.Exec(s.ctx, s.Streams, nil, demoProduct+"-client", "quiet"); err != nil {
 				return err
 			}
-			load := study.ClosedLoop()
+			load := spec.Run{Load: spec.ClosedLoop(study.ThroughputThreads)}.Options()
 			if n%2 == 1 {
 				load = s.demoOpen(demoMaxRate)
 			}

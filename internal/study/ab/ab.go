@@ -12,6 +12,7 @@ import (
 
 	"raftrig/internal/analysis/stats"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/results"
@@ -76,7 +77,7 @@ func (t *abTest) Next(s *study.Subject) (study.Job, bool) {
 		job.Order[0] = 0
 	}
 	if n > 0 && !s.Options().Given(option.PACE) { // both sides keep the first run's
-		job.Load = []string{"PACE=" + t.runs[0].Settings["pace"]}
+		job.Load.Pace = spec.RecordedPace(t.runs[0].Settings["pace"])
 	}
 	return job, !t.done && !t.a.Ended() && !t.b.Ended()
 }

@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/results"
 	"raftrig/internal/study"
@@ -33,10 +32,11 @@ func Figures(ctx context.Context, c *study.Command) (render.Result, error) {
 	s, turns := &Strategy{Figures: c.Path(cmp.Or(c.Options.Text(option.FIGURES), "figures")), Long: c.Options.On(option.LONG)}, study.Default(c, 12, minTurns)
 	name := "figures"
 	if s.Long { // its fault matrix is a command of its own
-		name, c.Knobs = "figures-long", slices.DeleteFunc(c.Knobs, func(k string) bool { return strings.HasPrefix(k, option.FAULTS.Is("")) })
+		name, c.Knobs = "figures-long", study.Without(c.Knobs, option.FAULTS)
 	}
 	options := c.Options.For("choose")
-	c.Options = options.With(option.QUICK.Is(0), option.NAME.Is(cmp.Or(options.Text(option.NAME), name)), option.SLO.Is(cmp.Or(options.Text(option.SLO), "p99<20ms")))
+	c.Options = options.Add(option.CommandLine, option.QUICK.To(false),
+		option.NAME.To(cmp.Or(options.Text(option.NAME), name)), option.SLO.To(cmp.Or(options.Text(option.SLO), "p99<20ms")))
 	return run(ctx, c, s, turns)
 }
 
@@ -54,7 +54,7 @@ func run(ctx context.Context, c *study.Command, s *Strategy, turns int) (render.
 	if err := s.Configure(c.Knobs); err != nil {
 		return nil, err
 	}
-	c.Knobs = append(c.Knobs, option.SLO.Is(s.SLO))
+	c.Fix(spec.Run{Load: spec.Load{SLO: spec.Is(s.SLO)}})
 	_, subjects, err := c.Subjects(ctx)
 	if err != nil {
 		return nil, err

@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/analysis/ratesearch"
+	"raftrig/internal/fault"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/results"
 	"raftrig/internal/study"
 	"raftrig/record"
@@ -114,36 +115,41 @@ func (c *Strategy) Next(s *study.Subject) (study.Job, bool) {
 	k := kinds[l.kind]
 	job := study.Job{
 		Kind: l.kind, Order: []int{k.stage, p.count(l.kind), slices.Index(throughputKinds, l.kind)},
-		Servers: p.servers(k), Load: study.ClosedLoop(), Progress: fmt.Sprintf("%s %s ", s.Name, l.kind),
+		Servers: p.servers(k), Load: spec.ClosedLoop(study.ThroughputThreads), Progress: fmt.Sprintf("%s %s ", s.Name, l.kind),
 	}
 	if c.Quick {
 		job.Order = nil
 	}
 	if l.rate > 0 {
-		job.Load = study.OpenLoop(l.rate)
+		job.Load = spec.OpenLoop(l.rate)
 	} else { // only its throughput counts, and a stall would make it INVALID by leaving the SLO undecided
-		job.Load = append(job.Load, "SLO=")
+		job.Load.SLO.Clear()
 	}
-	job.Load = append(job.Load, "WARMUP="+p.cold.String(), "MEASURE="+l.window.String())
+	job.Load.Warmup.Set(p.cold)
+	job.Load.Measure.Set(l.window)
 	if k.spread {
-		job.Load = append(job.Load, "CONNS=100")
+		job.Load.Conns.Set(100)
 	}
 	switch l.kind {
 	case stepCrash, stepStockCrash:
-		job.Script = func(nodes int) string { return p.crashScript(l.kind, nodes, c.crashesOfRun()) }
+		job.Script = func(nodes int) fault.Script { return p.crashScript(l.kind, nodes, c.crashesOfRun()) }
 	case stepSearch, stepConfirm, stepRecheck:
-		job.Load = append(job.Load, s.WithFlag("-end-missed"))
+		job.Load.EndMissed = true
 	}
 	return job, true
 }
 
-func (p *product) crashScript(kind string, nodes, crashes int) string {
+func (p *product) crashScript(kind string, nodes, crashes int) fault.Script {
 	for _, r := range p.subject.Results {
-		if r.Kind == kind && r.Script != "" { // a plan that an older release began keeps its script
-			return r.Script
+		if r.Kind != kind {
+			continue
+		}
+		// A plan that an older release began keeps its script.
+		if script, err := fault.Parse(r.Script, fault.AnyNode); err == nil && len(script) > 0 {
+			return script
 		}
 	}
-	return strings.Join(slices.Repeat([]string{study.LeaderCrash(p.subject, nodes)}, crashes), "; ")
+	return slices.Repeat(study.LeaderCrash(p.subject, nodes), crashes)
 }
 
 // usualCrashes reports whether the crashes have their own durability instead of the user's. The
@@ -152,8 +158,8 @@ func (p *product) usualCrashes() bool {
 	return p.published && !p.subject.Options().Given(option.DURABLE) || study.ChosenForRestarts(p.subject) == ""
 }
 
-// servers returns the options of the cluster for a kind of run.
-func (p *product) servers(k kind) (options []string) {
+// servers returns the cluster for a kind of run.
+func (p *product) servers(k kind) (servers spec.Servers) {
 	durable := k.durable
 	if k.onDisk && p.usualCrashes() {
 		if durable = record.Written; k.stock && p.stockSyncs {
@@ -161,15 +167,15 @@ func (p *product) servers(k kind) (options []string) {
 		}
 	}
 	if durable != "" {
-		options = append(options, "DURABLE="+durable)
+		servers.Durable.Set(spec.Durability(durable))
 	}
 	if k.stock {
-		options = append(options, "PROFILE="+record.Stock)
+		servers.Profile.Set(record.Stock)
 	}
 	if p.native {
-		options = append(options, "FRONTEND="+record.Native)
+		servers.Frontend.Set(record.Native)
 	}
-	return options
+	return servers
 }
 
 // Recover implements study.Recoverer. A run that fails ends only its part.

@@ -17,13 +17,13 @@ func TestCrashScript(t *testing.T) {
 	}
 	resumed := with()
 	resumed.subject.Results = []study.Result{{Kind: stepCrash, Result: engine.Result{Run: &record.Run{Script: older}}}}
-	if got := resumed.crashScript(stepStockCrash, 3, crashesPerRun); strings.Count(got, "until served") != crashesPerRun {
+	if got := resumed.crashScript(stepStockCrash, 3, crashesPerRun).String(); strings.Count(got, "until served") != crashesPerRun {
 		t.Errorf("a new kind of run: %q", got)
 	}
 	for name, got := range map[string]string{
-		"resumed":          resumed.crashScript(stepCrash, 3, crashesPerRun),
-		"two nodes":        with().crashScript(stepCrash, 2, crashesPerRun),
-		"appointed leader": with("APPOINTED_LEADER=1").crashScript(stepCrash, 3, crashesPerRun),
+		"resumed":          resumed.crashScript(stepCrash, 3, crashesPerRun).String(),
+		"two nodes":        with().crashScript(stepCrash, 2, crashesPerRun).String(),
+		"appointed leader": with("APPOINTED_LEADER=1").crashScript(stepCrash, 3, crashesPerRun).String(),
 	} {
 		if got != older {
 			t.Errorf("%s: %q", name, got)

@@ -53,7 +53,7 @@ func (c *Strategy) Ahead(s *study.Subject) (work []study.Work) {
 			runs = max(1, runs)
 		}
 		if c.open(p, kind) && runs > 0 {
-			fresh := !slices.Equal(p.servers(kinds[kind]), p.servers(kinds[stepSearch]))
+			fresh := !p.servers(kinds[kind]).Equal(p.servers(kinds[stepSearch]))
 			work = append(work, study.Work{Kind: kind, Runs: runs, Warmup: p.cold, Length: length, Fresh: fresh})
 		}
 	}

@@ -76,7 +76,7 @@ func TestDefaultScriptsKeepToTheDurability(t *testing.T) {
 	} {
 		l, load := newLab(t), ""
 		l.write("mine", fault.DefaultScript)
-		l.edit = func(job study.Job, _ *record.Run) { load = strings.Join(job.Load, " ") }
+		l.edit = func(job study.Job, _ *record.Run) { load = job.Load.String() }
 		o := l.raftrig("faults slow REPEATS=1 " + args).expect(0)
 		if regexp.MustCompile("kill|fill-disk").MatchString(load) != kills || !strings.Contains(load, "cut leader") ||
 			strings.Contains(o.stderr, "skipped: calm kill leader for 10s: requires DURABLE=written") == kills {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/option/spec"
 	"raftrig/internal/report"
 	"raftrig/internal/study"
 	"raftrig/record"
@@ -25,13 +26,14 @@ func groupsLab(t *testing.T) *lab {
 		if groups > 1 {
 			run.Knobs.Groups = groups
 		}
-		if groups > 1 && slices.Contains(job.Load, "ACTIVE_GROUPS=1") {
+		if groups > 1 && job.Load.ActiveGroups == spec.Is(1) {
 			run.Knobs.ActiveGroups = 1
 		}
-		if job.Script == nil {
+		script, scripted := job.Load.Faults.Get()
+		if !scripted {
 			return
 		}
-		f := record.Fault{Line: job.Script(3), Nodes: []int{1}, OutageS: 3.5, UndoneAtS: &[2]float64{5, 5}, CaughtUpS: new(1.5)}
+		f := record.Fault{Line: script.String(), Nodes: []int{1}, OutageS: 3.5, UndoneAtS: &[2]float64{5, 5}, CaughtUpS: new(1.5)}
 		if strings.Contains(f.Line, "restart") {
 			f.Nodes, f.CaughtUpS = []int{1, 2, 3}, new(7.5)
 		}
@@ -108,7 +110,7 @@ func TestActiveGroupsFitEachCount(t *testing.T) {
 	l := groupsLab(t)
 	var loads []string
 	l.before = func(_ string, job study.Job) error {
-		loads = append(loads, strings.Join(job.Load, " "))
+		loads = append(loads, job.Load.String())
 		return nil
 	}
 	l.raftrig("compare PRODUCTS=slow RAFT_GROUPS=16,256 ACTIVE_GROUPS=48 RATE=500 ONLY=active").expect(0)
@@ -178,7 +180,7 @@ func TestDefaultRatesLeaveRoomForApply(t *testing.T) {
 	} {
 		l := newLab(t)
 		l.before = func(_ string, job study.Job) error {
-			if !slices.Contains(job.Load, want) {
+			if !slices.Contains(job.Options(), want) {
 				t.Errorf("%s: %q", line, job.Load)
 			}
 			return nil

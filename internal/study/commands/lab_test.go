@@ -15,6 +15,8 @@ import (
 
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/fault"
+	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/study"
 	"raftrig/internal/study/engine"
 	"raftrig/record"
@@ -140,18 +142,25 @@ type fakeExecutor struct {
 	lab *lab
 	// servers are the options of the fresh cluster, which is nil while there is none.
 	servers []string
+	// planted are options that only the fake client reads.
+	planted []string
+}
+
+// optionsOf returns what the client of a job gets in addition to the knobs.
+func (x *fakeExecutor) optionsOf(job study.Job) []string {
+	return append(option.Strings(spec.Run{Load: job.Load}.Vars(x.Options())), x.servers...)
 }
 
 func (x *fakeExecutor) Missing(context.Context) string {
 	return map[string]string{"none": "rust is missing"}[x.Name]
 }
-func (x *fakeExecutor) Unknown(context.Context) string                { return "" }
-func (x *fakeExecutor) Cold(context.Context) (time.Duration, error)   { return x.lab.cold, nil }
-func (x *fakeExecutor) FaultsRate(context.Context) (int64, error)     { return x.lab.faultsRate, nil }
-func (x *fakeExecutor) FixedMembers(context.Context) bool             { return x.lab.fixed }
-func (x *fakeExecutor) Make(context.Context, string, ...string) error { return nil }
-func (x *fakeExecutor) Free(context.Context) error                    { return nil }
-func (x *fakeExecutor) Build(context.Context) error                   { return nil }
+func (x *fakeExecutor) Unknown(context.Context) string                    { return "" }
+func (x *fakeExecutor) Cold(context.Context) (time.Duration, error)       { return x.lab.cold, nil }
+func (x *fakeExecutor) FaultsRate(context.Context) (int64, error)         { return x.lab.faultsRate, nil }
+func (x *fakeExecutor) FixedMembers(context.Context) bool                 { return x.lab.fixed }
+func (x *fakeExecutor) Make(context.Context, string, ...option.Var) error { return nil }
+func (x *fakeExecutor) Free(context.Context) error                        { return nil }
+func (x *fakeExecutor) Build(context.Context) error                       { return nil }
 
 func (x *fakeExecutor) Lacks(context.Context, []fault.Kind) (map[fault.Kind]string, error) {
 	return nil, nil
@@ -164,13 +173,13 @@ func (x *fakeExecutor) SearchSpace(context.Context) (rig.SearchSpace, error) {
 }
 
 // Variant takes a side, without its dash, for an option of the fake client.
-func (x *fakeExecutor) Variant(_ context.Context, side, _ string) ([]string, error) {
-	return []string{strings.TrimPrefix(side, "-")}, nil
+func (x *fakeExecutor) Variant(_ context.Context, side, _ string) ([]option.Var, error) {
+	return option.ParseVars([]string{strings.TrimPrefix(side, "-")}), nil
 }
 
-func (x *fakeExecutor) Fresh(_ context.Context, use func() error, options ...string) error {
+func (x *fakeExecutor) Fresh(_ context.Context, servers spec.Servers, use func() error) error {
 	x.lab.starts++
-	x.servers = append([]string{}, options...)
+	x.servers = append([]string{}, option.Strings(servers.Vars())...)
 	defer func() { x.servers = nil }()
 	return errors.Join(use(), x.lab.stopped)
 }
@@ -196,9 +205,9 @@ func (x *fakeExecutor) Measure(ctx context.Context, job study.Job, ready func([]
 		return r, err
 	}
 	limit := map[string]string{"slow": "1000", "fast": "20000"}[x.Name]
-	knobs := knobsOf(slices.Concat([]string{"LIMIT=" + limit, "PROGRAM=" + l.program}, x.Knobs, job.Load, x.servers))
+	knobs := knobsOf(slices.Concat([]string{"LIMIT=" + limit, "PROGRAM=" + l.program}, x.Knobs, x.planted, x.optionsOf(job)))
 	if knobs["RATE"] = cmp.Or(knobs["RATE"], knobs["LIMIT"]); job.Script != nil {
-		knobs["FAULTS"] = job.Script(len(nodes))
+		knobs["FAULTS"] = job.Script(len(nodes)).String()
 	}
 	r.Run = fakeRun(knobs)
 	r.Product, r.Started = x.Name, time.Unix(1e9+60*int64(len(l.made)), 0)

@@ -56,12 +56,12 @@ type pairExecutor struct {
 }
 
 func (x pairExecutor) Measure(ctx context.Context, job study.Job, ready func([]engine.Node) error) (study.Result, error) {
-	options := x.Options().With(slices.Concat(job.Load, x.servers)...)
+	options := x.Options().With(x.optionsOf(job)...)
 	if job.Script != nil {
 		options = options.With(option.FAULTS.Is(job.Script(3)))
 	}
 	*x.runs = append(*x.runs, pairRun{job.Kind, options})
-	job.Load = append(slices.Clone(job.Load), fmt.Sprint("P50=", plantedP50US))
+	x.planted = []string{fmt.Sprint("P50=", plantedP50US)}
 	return x.fakeExecutor.Measure(ctx, job, ready)
 }
 

@@ -3,11 +3,11 @@ package commands
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"raftrig/internal/option/spec"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
@@ -62,7 +62,7 @@ func TestQuickKeepsTheWarmupOfAJVM(t *testing.T) {
 	l := newLab(t)
 	l.running, l.cold = true, 20*time.Second
 	l.edit = func(job study.Job, run *record.Run) {
-		if !slices.Contains(job.Load, "WARM_JIT=1") || run.Knobs.MeasureS != 5 {
+		if job.Load.WarmJIT != spec.Is(true) || run.Knobs.MeasureS != 5 {
 			t.Errorf("load %q for %v s", job.Load, run.Knobs.MeasureS)
 		}
 	}

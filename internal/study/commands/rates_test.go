@@ -41,7 +41,7 @@ func (l *lab) chartOf(o outcome) string {
 func TestCompareRates(t *testing.T) {
 	l := newLab(t)
 	var loads []string
-	l.edit = func(job study.Job, _ *record.Run) { loads = append(loads, strings.Join(job.Load, " ")) }
+	l.edit = func(job study.Job, _ *record.Run) { loads = append(loads, job.Load.String()) }
 	const line = compareRates + " SLO=p99<5ms REPEATS=2 SIZE=256"
 	o := l.raftrig(line).expect(0, `\AHighest good rate within p99<5ms: fast at least 5k/s, slow 500/s\.$`,
 		`^product +highest good rate +at 500/s +at 2k/s +at 5k/s\nfast .*\d\nslow +500/s +[\d.]+ / [\d.]+ +.* fails +.* fails$`, "^slow fails at 2k/s: achieved 50 %")
@@ -59,7 +59,7 @@ func TestCompareRates(t *testing.T) {
 			t.Errorf("the products do not take turns: %q", l.made)
 		}
 	}
-	if !regexp.MustCompile(`MEASURE=10s WARMUP=1s ARRIVAL=poisson`).MatchString(loads[0]) {
+	if !regexp.MustCompile(`ARRIVAL=poisson WARMUP=1s .*MEASURE=10s`).MatchString(loads[0]) {
 		t.Errorf("the load is %s", loads[0])
 	}
 

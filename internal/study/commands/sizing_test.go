@@ -110,7 +110,7 @@ func TestSizingStatesItsArrivals(t *testing.T) {
 	costs := l.edit
 	l.edit = func(job study.Job, run *record.Run) {
 		costs(job, run)
-		load := option.Set{}.With("BURST=10").With(job.Load...)
+		load := option.Set{}.With("BURST=10").With(job.Options()...)
 		run.Knobs.Arrival, run.Knobs.Burst = load.Text(option.ARRIVAL), load.Int(option.BURST)
 	}
 	l.raftrig(sizingLine+"PRODUCTS=fast RATE=400 BURST=10").expect(0, `^400 req/s to 1 group, ARRIVAL=poisson, BURST=10, 0% reads`)
@@ -125,7 +125,7 @@ func TestStoredRateDoesNotSize(t *testing.T) {
 func TestShareHasItsPartOfTheLoad(t *testing.T) {
 	l, loads := sizingLab(t), map[string]option.Set{}
 	l.before = func(_ string, job study.Job) error {
-		loads[job.Kind] = option.Set{}.With(slices.Concat(job.Servers, job.Load)...)
+		loads[job.Kind] = option.Set{}.With(job.Options()...)
 		return nil
 	}
 	l.raftrig(sizingLine + "PRODUCTS=fast RATE=4k RAFT_GROUPS=96 ACTIVE_GROUPS=48 KEYS=8000 READS=0.5 SCALE=0.25")
@@ -142,7 +142,7 @@ func TestShareHasItsPartOfTheLoad(t *testing.T) {
 func TestIdleRunHasRequestsWhateverTheArrivals(t *testing.T) {
 	l := sizingLab(t)
 	l.before = func(_ string, job study.Job) error {
-		load := option.Set{}.With("ARRIVAL=poisson", "BURST=10").With(job.Load...)
+		load := option.Set{}.With("ARRIVAL=poisson", "BURST=10").With(job.Options()...)
 		if strings.HasSuffix(job.Kind, "idle") != (load.Text(option.ARRIVAL) == "uniform" && load.Int(option.BURST) == 1) {
 			t.Errorf("%s has the load %q", job.Kind, job.Load)
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/report/summary"
 	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
@@ -119,8 +120,8 @@ func TestCompareWarmsAJVMOnce(t *testing.T) {
 	l.cold = 6 * time.Second
 	var waits []bool
 	l.edit = func(job study.Job, run *record.Run) {
-		continued := slices.Contains(job.Load, "FLAGS= -still-warm")
-		waits, run.JIT = append(waits, slices.Contains(job.Load, "WARM_JIT=1") && !continued), &record.JIT{Continued: continued}
+		continued := job.Load.StillWarm
+		waits, run.JIT = append(waits, job.Load.WarmJIT == spec.Is(true) && !continued), &record.JIT{Continued: continued}
 		if len(waits) == 2 {
 			run.JIT.Cold = "node 1 compiled again"
 		}

@@ -18,7 +18,7 @@ func newFailoverLab(t *testing.T, spoil func(*record.Run)) *lab {
 	l.write("crashes", "calm kill leader until served\ncalm kill leader until served\n")
 	l.edit = func(job study.Job, run *record.Run) {
 		if !strings.HasPrefix(job.Kind, "race") && !strings.HasPrefix(job.Kind, "confirm") {
-			if !slices.Contains(job.Load, "FAULTS=") {
+			if !slices.Contains(job.Options(), "FAULTS=") {
 				t.Errorf("%s has the user's crashes: %q", job.Kind, job.Load)
 			}
 			return

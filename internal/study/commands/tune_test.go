@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftrig/internal/analysis/tuning"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/study"
 	"raftrig/internal/study/engine"
 	"raftrig/internal/system/exit"
@@ -24,7 +25,7 @@ const (
 	openLoad   = "MODE=open RATE=900 P50=900"
 )
 
-func has(job study.Job, option string) bool { return slices.Contains(job.Servers, option) }
+func has(job study.Job, option string) bool { return slices.Contains(job.Options(), option) }
 
 func TestTuneReportsOnlyFreshRuns(t *testing.T) {
 	l := newLab(t)
@@ -92,7 +93,7 @@ func TestTuneGivesNoWinForShedding(t *testing.T) {
 func TestTunePrefersServingToASheddingStart(t *testing.T) {
 	l := newLab(t)
 	l.edit = func(job study.Job, run *record.Run) {
-		if job.Servers == nil {
+		if job.Servers.Vars() == nil {
 			run.Measured.OK, run.Measured.Failed = run.Measured.OK-45, 45
 		}
 	}
@@ -107,7 +108,7 @@ func TestTuneGoesOnWithoutALeaderThatCrashesLater(t *testing.T) {
 		}
 	}
 	l.before = func(_ string, job study.Job) error {
-		if strings.HasPrefix(job.Kind, "confirm 2") && job.Servers != nil {
+		if strings.HasPrefix(job.Kind, "confirm 2") && job.Servers.Vars() != nil {
 			l.before = nil
 			return errors.New("connection reset")
 		}
@@ -207,7 +208,7 @@ func TestQuickTuneRanksOnlyWarmCompilers(t *testing.T) {
 	l := newLab(t)
 	l.cold = 6 * time.Second
 	l.edit = func(job study.Job, _ *record.Run) {
-		if job.Load[len(job.Load)-1] != "WARM_JIT=1" {
+		if job.Load.WarmJIT != spec.Is(true) {
 			t.Errorf("%s: %q", job.Kind, job.Load)
 		}
 	}
@@ -241,7 +242,7 @@ func TestTuneRefusesBeforeAnyRun(t *testing.T) {
 func TestTuneWithoutCandidatesComparesNothing(t *testing.T) {
 	l, failure := newLab(t), errors.New("node 1 was stopped")
 	l.before = func(_ string, job study.Job) error {
-		if job.Servers != nil {
+		if job.Servers.Vars() != nil {
 			return failure
 		}
 		return nil
@@ -256,7 +257,7 @@ func TestTuneOmitsInvalidLightRuns(t *testing.T) {
 	for disturbed, want := range map[string]string{"light 2": `^p50 at 50 req/s, ms +0.50\d* +0.50\d* `, "light": "!^p50 at"} {
 		l := newLab(t)
 		l.edit = func(job study.Job, run *record.Run) {
-			if strings.HasPrefix(job.Kind, disturbed) && job.Servers == nil {
+			if strings.HasPrefix(job.Kind, disturbed) && job.Servers.Vars() == nil {
 				run.Latency = fakeRun(knobsOf([]string{"MODE=open", "RATE=50", "LIMIT=1000", "P50=900000"})).Latency
 				invalidate(run, "backlog")
 			}

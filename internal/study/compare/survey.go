@@ -12,14 +12,15 @@ package compare
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"raftrig/internal/analysis/figures"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/results"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
+	"raftrig/loadgen"
 )
 
 // Kinds of runs. A ceiling run's kind ends in its number of outstanding requests.
@@ -65,7 +66,10 @@ func (y *Strategy) next(done []study.Result) (study.Job, bool) {
 		}
 		if len(ceilings) < y.Repeats {
 			// Uniform arrivals could lock phase with the product's batches.
-			load := append(study.OpenLoop([]int64{max(1, y.Rate/10), y.Rate}[i]), "ARRIVAL=poisson", "WARMUP=1s", "MEASURE="+y.Window.String())
+			load := spec.OpenLoop([]int64{max(1, y.Rate/10), y.Rate}[i])
+			load.Arrival.Set(loadgen.Poisson)
+			load.Warmup.Set(time.Second)
+			load.Measure.Set(y.Window)
 			return study.Job{Kind: kind, Load: load, Repeat: len(ceilings) > 0}, true
 		}
 		ceilings = ceilings[y.Repeats:]
@@ -74,8 +78,10 @@ func (y *Strategy) next(done []study.Result) (study.Job, bool) {
 	if !y.measures(ceiling) || next == 0 {
 		return study.Job{}, false
 	}
-	threads := strconv.Itoa(next)
-	return study.Job{Kind: ceiling + "-" + threads, Load: []string{"MODE=closed", "THREADS=" + threads, "WARMUP=1s", "MEASURE=" + (y.Window / 2).String()}}, true
+	load := spec.ClosedLoop(next)
+	load.Warmup.Set(time.Second)
+	load.Measure.Set(y.Window / 2)
+	return study.Job{Kind: fmt.Sprint(ceiling, "-", next), Load: load}, true
 }
 
 func (y *Strategy) measures(part string) bool { return y.Only == nil || slices.Contains(y.Only, part) }

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"raftrig/internal/analysis/ratesearch"
 	"raftrig/internal/analysis/zone"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/results"
 	"raftrig/internal/results/quick"
@@ -90,14 +90,17 @@ func (s *edgeSearch) Next(*study.Subject) (study.Job, bool) {
 	progress := fmt.Sprintf("search run %d of at most %d  ", n+1, s.most)
 	switch {
 	case s.state == nil:
-		return study.Job{Kind: edgeClosed, Load: append(study.ClosedLoop(), "SLO=", "FAULTS="), Progress: progress}, true
+		load := spec.ClosedLoop(study.ThroughputThreads)
+		load.SLO.Clear()
+		load.Faults.Clear()
+		return study.Job{Kind: edgeClosed, Load: load, Progress: progress}, true
 	case s.confirmation == nil:
-		return study.Job{Kind: edgeSearching, Load: study.OpenLoop(s.state.Next), Progress: progress}, s.state.Next > 0
+		return study.Job{Kind: edgeSearching, Load: spec.OpenLoop(s.state.Next), Progress: progress}, s.state.Next > 0
 	}
 	rate, ok := s.confirmation.Next()
-	job := study.Job{Kind: edgeConfirming, Load: study.OpenLoop(rate), Progress: fmt.Sprintf("run %d, confirming  ", n+1)}
+	job := study.Job{Kind: edgeConfirming, Load: spec.OpenLoop(rate), Progress: fmt.Sprintf("run %d, confirming  ", n+1)}
 	if s.window > 0 {
-		job.Load = append(job.Load, "MEASURE="+s.window.String())
+		job.Load.Measure.Set(s.window)
 	}
 	return job, ok && !s.outOfRuns()
 }
@@ -130,7 +133,7 @@ func (s *edgeSearch) Add(r study.Result) bool {
 	if study.Violation(r.Result) != nil {
 		return true
 	}
-	if job, ok := s.Next(nil); r.Stored && (!ok || job.Kind != r.Kind || r.Kind != edgeClosed && !slices.Contains(job.Load, fmt.Sprint("RATE=", r.Row.Offered))) {
+	if job, ok := s.Next(nil); r.Stored && (!ok || job.Kind != r.Kind || r.Kind != edgeClosed && job.Load.Rate != spec.Is(r.Row.Offered)) {
 		return false
 	}
 	fmt.Fprintf(s.out, "%2d  %s", len(s.subject.Results)+1, study.Describe(r.Row))

@@ -9,14 +9,15 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/run/clienterror"
 	"raftrig/internal/system/wait"
+	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/rig"
 	"raftrig/sweep/ladder"
@@ -30,8 +31,8 @@ type Engine struct {
 	Out string
 	// Knobs are variables of every run, NAME=value.
 	Knobs []string
-	// Started are the variables that the nodes were started with, beside Knobs.
-	Started []string
+	// Started is how the nodes were started, apart from Knobs.
+	Started spec.Servers
 	// Settle is the time that a cluster gets to become healthy before a run, and Rest the idle
 	// time between two runs on one cluster.
 	Settle, Rest time.Duration
@@ -43,18 +44,18 @@ type Engine struct {
 
 	// pace of the first run, which the others keep: what a host has to spare just
 	// then must not decide between them.
-	pace string
+	pace spec.Value[loadgen.Pace]
 	// used is set once the current cluster has had a run, after which it gets a pause.
 	used   bool
 	warned []string
 	// sides are the variables that Variant has returned, which are the user's.
-	sides []string
+	sides []option.Var
 }
 
 // Point is one setting of the load, run once.
 type Point struct {
-	// Knobs beside those of all runs: MODE=open RATE=1000.
-	Knobs []string
+	// Load overrides the knobs of all runs. Ready may still change it.
+	Load spec.Load
 	// Name goes before what is wrong with the run.
 	Name string
 	// Down are nodes that are stopped before the run, and stay down.
@@ -108,15 +109,16 @@ func (e *Engine) one(ctx context.Context, p *Point) (Result, error) {
 	if err == nil && p.Ready != nil {
 		err = p.Ready(nodes)
 	}
-	knobs := p.Knobs // Ready may have added to them
+	load := p.Load
 	if err == nil && p.Down != nil {
-		knobs, err = append(slices.Clone(knobs), option.DEGRADED.Is(1)), e.failOver(ctx, p.Down)
+		load.Degraded.Set(true)
+		err = e.failOver(ctx, p.Down)
 	}
 	if err != nil {
 		return Result{}, err
 	}
 	var waiting time.Time
-	run, path, err := e.client(ctx, knobs, func(x record.Progress) {
+	run, path, err := e.client(ctx, load, func(x record.Progress) {
 		if x.Second == nil {
 			fmt.Fprintln(e.Notes, x.Line)
 			waiting = cmp.Or(waiting, time.Now()) // a wait may have several notices

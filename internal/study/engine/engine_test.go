@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"raftrig/internal/cluster"
+	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/testkit/short"
 	"raftrig/record"
 	"raftrig/rig"
@@ -109,7 +111,7 @@ func TestClientWithoutRecord(t *testing.T) {
 	} {
 		e := makefile(t, "client:\n\t"+recipe+"\n")
 		e.Out = filepath.Join(out, "y")
-		_, _, err := e.client(t.Context(), nil, nil)
+		_, _, err := e.client(t.Context(), spec.Load{}, nil)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", recipe, err, want)
 		}
@@ -130,7 +132,7 @@ func TestClientVariables(t *testing.T) {
 	t.Setenv("MAKEFLAGS", " -- RATE=5 THREADS=6 SEED=7 HDR_OUT=h MODE=x BURST=1")
 	p := makefile(t, "client:\n\t@echo 'got: $(MODE),$(RATE),$(THREADS),$(SEED),$(HDR_OUT),$(BURST)' >&2; exit 1\n")
 	p.Knobs = []string{"BURST=10"}
-	_, _, err := p.client(t.Context(), []string{"MODE=closed", "THREADS=28"}, nil)
+	_, _, err := p.client(t.Context(), spec.ClosedLoop(28), nil)
 	if err == nil || err.Error() != "got: closed,,28,,,10" {
 		t.Error(err)
 	}
@@ -146,7 +148,7 @@ func TestInterruptTwice(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	p.Again = again
 	var said []string
-	_, _, err := p.client(ctx, nil, func(x record.Progress) {
+	_, _, err := p.client(ctx, spec.Load{}, func(x record.Progress) {
 		said = append(said, x.Line[:1])
 		switch x.Line[0] {
 		case '0':
@@ -179,7 +181,7 @@ func TestNodesWithoutJSON(t *testing.T) {
 
 func TestOutputAsJSON(t *testing.T) {
 	e := makefile(t, "verify:\n\t@echo 'format: $(FORMAT)'\n")
-	if got, err := e.Output(t.Context(), "verify", "FORMAT=json"); got != "format: json\n" || err != nil {
+	if got, err := e.Output(t.Context(), "verify", option.FORMAT.To("json")); got != "format: json\n" || err != nil {
 		t.Errorf("%q, %v", got, err)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"raftrig/internal/cluster"
 	"raftrig/internal/fault"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/system/wait"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/secret"
@@ -25,36 +26,36 @@ import (
 
 // with returns the product with the knobs of all runs, the variables that its nodes were
 // started with, and vars.
-func (e *Engine) with(vars ...string) (*rig.Product, error) {
-	return e.With(slices.Concat(e.Knobs, e.Started, vars)...)
+func (e *Engine) with(vars ...option.Var) (*rig.Product, error) {
+	return e.With(slices.Concat(e.Knobs, option.Strings(e.Started.Vars()), option.Strings(vars))...)
 }
 
 // Output carries out a command of the product and returns what it printed, which with FORMAT=json is only
 // its result. When ctx ends, the command is interrupted, and again with the user's second Ctrl-C.
-func (e *Engine) Output(ctx context.Context, command string, vars ...string) (stdout string, err error) {
+func (e *Engine) Output(ctx context.Context, command string, vars ...option.Var) (stdout string, err error) {
 	p, err := e.with(vars...)
 	if err != nil {
 		return "", err
 	}
 	var said rig.Capture
 	streams := said.Streams(e.Again)
-	if slices.Contains(vars, option.FORMAT.Is("json")) {
+	if slices.Contains(vars, option.FORMAT.To("json")) {
 		streams.Result, streams.Stdout = streams.Stdout, io.Discard
 	}
 	err = p.Do(ctx, streams, command)
 	return said.Stdout.String(), said.Explain(err)
 }
 
-// Make carries out a command, or any target of the product's Makefile, with variables,
-// NAME=value. The error is its last message.
-func (e *Engine) Make(ctx context.Context, target string, vars ...string) error {
+// Make carries out a command, or any target of the product's Makefile, with further
+// options. The error is its last message.
+func (e *Engine) Make(ctx context.Context, target string, vars ...option.Var) error {
 	_, err := e.Output(ctx, target, vars...)
 	return err
 }
 
 // client runs the load and returns its record and where that lies; also one that
 // was cut short because ctx ended: Rig.Interrupted tells.
-func (e *Engine) client(ctx context.Context, knobs []string, progress func(record.Progress)) (*record.Run, string, error) {
+func (e *Engine) client(ctx context.Context, load spec.Load, progress func(record.Progress)) (*record.Run, string, error) {
 	out, err := filepath.Abs(e.Out)
 	if err != nil {
 		return nil, "", err
@@ -63,10 +64,19 @@ func (e *Engine) client(ctx context.Context, knobs []string, progress func(recor
 	if below, err := filepath.Rel(e.Root, out); err == nil && filepath.IsLocal(below) {
 		to = below
 	}
-	// Empty: what the outer command was given is not meant for each run. The last of
-	// two counts.
-	all := []string{"RATE=", "THREADS=", "SEED=", "HDR_OUT=", "OUT=" + to, option.PACE.Is(cmp.Or(e.pace, e.Options().Text(option.PACE)))}
-	p, err := e.with(slices.Concat(all, e.Knobs, knobs, e.Started)...)
+	// What an outer command was given is not meant for each run, unless it is one of the knobs.
+	base := spec.Load{Out: spec.Is(to), Pace: e.pace}
+	base.Rate.Clear()
+	base.Threads.Clear()
+	base.Seed.Clear()
+	base.HDROut.Clear()
+	user := e.Options()
+	vars := spec.Run{Load: base}.Vars(user)
+	if e.pace.Inherited() {
+		vars = append(vars, user.Get(option.PACE).Var)
+	}
+	vars = slices.Concat(vars, option.ParseVars(e.Knobs), spec.Run{Load: load, Servers: e.Started}.Vars(user))
+	p, err := e.with(vars...)
 	if err != nil {
 		return nil, "", err
 	}
@@ -74,7 +84,7 @@ func (e *Engine) client(ctx context.Context, knobs []string, progress func(recor
 	if err != nil {
 		return nil, "", err
 	}
-	e.pace = run.Knobs.Pace
+	e.pace = spec.RecordedPace(run.Knobs.Pace)
 	if filepath.Dir(path) != out {
 		return nil, "", fmt.Errorf("the record is not in %s but %s: is the disk full?", out, path)
 	}
@@ -109,7 +119,7 @@ func Differences(earlier record.Identity, nodes []Node) []record.Difference {
 
 // Nodes asks all nodes.
 func (e *Engine) Nodes(ctx context.Context) ([]Node, error) {
-	stdout, err := e.Output(ctx, "status", option.JSON.Is(1), "NODES=")
+	stdout, err := e.Output(ctx, "status", option.JSON.To(true), option.NODES.Cleared())
 	// The exit status tells whether all is well; the nodes tell what is not.
 	var listed []struct {
 		loadgen.NodeStatus
@@ -129,7 +139,7 @@ func (e *Engine) Nodes(ctx context.Context) ([]Node, error) {
 
 // Lacks says which kinds of faults cannot be made, and what is missing.
 func (e *Engine) Lacks(ctx context.Context, kinds []fault.Kind) (map[fault.Kind]string, error) {
-	stdout, err := e.Output(ctx, "lacks", "KINDS="+listing.Join(kinds, " "))
+	stdout, err := e.Output(ctx, "lacks", option.KINDS.To(listing.Join(kinds, " ")))
 	if err != nil {
 		return nil, fmt.Errorf("lacks: %w", err)
 	}
@@ -167,7 +177,7 @@ func (e *Engine) settled(ctx context.Context, degraded bool) ([]Node, error) {
 
 // failOver stops some nodes, and waits until the others have settled without them.
 func (e *Engine) failOver(ctx context.Context, nodes []int) error {
-	if err := e.Make(ctx, "stop", option.NODES.Is(listing.Join(nodes, ","))); err != nil {
+	if err := e.Make(ctx, "stop", option.NODES.To(listing.Join(nodes, ","))); err != nil {
 		return err
 	}
 	_, err := e.settled(ctx, true)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render/terminal"
 	"raftrig/record"
 	"raftrig/rig"
@@ -69,13 +70,13 @@ func (e *Engine) Cold(ctx context.Context) (time.Duration, error) {
 
 // Variant gives the variables of make that start a side's servers: their flags or settings, a profile, a file, or
 // a build of their own with another version or folder of the library; as names the build.
-func (e *Engine) Variant(ctx context.Context, side, as string) ([]string, error) {
+func (e *Engine) Variant(ctx context.Context, side, as string) ([]option.Var, error) {
 	vars, err := e.variant(ctx, side, as)
 	e.sides = slices.Concat(e.sides, vars)
 	return vars, err
 }
 
-func (e *Engine) variant(ctx context.Context, side, as string) ([]string, error) {
+func (e *Engine) variant(ctx context.Context, side, as string) ([]option.Var, error) {
 	flags, settings, err := option.ParseSide(side)
 	if err != nil {
 		return nil, err
@@ -84,14 +85,14 @@ func (e *Engine) variant(ctx context.Context, side, as string) ([]string, error)
 		if !e.Takes(ctx, option.SERVER_FLAGS.String()) { // both sides would be the same
 			return nil, fmt.Errorf("%s ignores flags: add $(call split,$(SERVER_FLAGS)) to SERVER_CMD in its Makefile", e.Name)
 		}
-		return []string{"SERVER_FLAGS=" + strings.TrimSpace(e.Options().Text(option.SERVER_FLAGS)+" "+flags)}, nil
+		return []option.Var{option.SERVER_FLAGS.To(strings.TrimSpace(e.Options().Text(option.SERVER_FLAGS) + " " + flags))}, nil
 	}
 	if settings != nil {
 		problems, err := option.Selection{Products: []option.Product{{Name: e.Name, Uses: e.Product.Uses()}}}.Check(settings)
 		if len(problems) > 0 { // both sides would be the same
 			err = problems[0]
 		}
-		return option.Strings(settings), err
+		return settings, err
 	}
 	if s, err := os.Stat(side); err == nil && s.IsDir() {
 		side, _ = filepath.Abs(side)
@@ -100,24 +101,24 @@ func (e *Engine) variant(ctx context.Context, side, as string) ([]string, error)
 		if !e.Profiles() {
 			return nil, fmt.Errorf("%s has no profiles", e.Name)
 		}
-		return []string{"PROFILE=" + side}, nil
+		return spec.Servers{Profile: spec.Is(spec.Profile(side))}.Vars(), nil
 	}
 	p, err := e.with()
 	if err != nil {
 		return nil, err
 	}
 	if options, err := p.Side(ctx, side); options != nil || err != nil {
-		return options, err
+		return option.ParseVars(options), err
 	}
 	target := option.VariantTarget(e.Name, side)
 	if line := e.Options().From(option.CommandLine); line.Has(option.SERVER_BIN) || line.Has(option.SERVER_JAR) { // the side has to override it
 		target = "variant"
 	}
-	stdout, err := e.Output(ctx, target, "OF="+side, "AS="+as)
+	stdout, err := e.Output(ctx, target, option.OF.To(side), option.AS.To(as))
 	if err != nil {
 		return nil, fmt.Errorf("the server was not built: %w", err)
 	}
-	return strings.Fields(stdout), nil
+	return option.ParseVars(strings.Fields(stdout)), nil
 }
 
 // Free says that none of the product's nodes runs.
@@ -134,23 +135,23 @@ func (e *Engine) Build(ctx context.Context) error {
 	return e.Make(ctx, "build")
 }
 
-// Fresh starts a cluster on empty data of its own, with the knobs and vars, and calls
-// use. Whatever happens, the cluster is then stopped and that data removed. A product
-// that has no DURABLE ignores DURABLE=memory and DURABLE=written in vars.
-func (e *Engine) Fresh(ctx context.Context, use func() error, vars ...string) error {
-	e.Started = slices.DeleteFunc(slices.Clone(vars), func(v string) bool {
-		return (v == option.DURABLE.Is(record.Memory) || v == option.DURABLE.Is(record.Written)) && !e.Takes(ctx, option.DURABLE.String())
-	})
-	defer func(p *rig.Product) { e.Product, e.Started = p, nil }(e.Product)
+// Fresh starts a cluster on empty data of its own, with the knobs, and calls use. Whatever happens,
+// the cluster is then stopped and that data removed. A product that has no DURABLE ignores a
+// durability other than synced.
+func (e *Engine) Fresh(ctx context.Context, servers spec.Servers, use func() error) error {
+	if durable, ok := servers.Durable.Get(); ok && durable != record.Synced && !e.Takes(ctx, option.DURABLE.String()) {
+		servers.Durable = spec.Value[spec.Durability]{}
+	}
+	e.Started = servers
+	defer func(p *rig.Product) { e.Product, e.Started = p, spec.Servers{} }(e.Product)
 	p, err := e.with()
 	if err != nil {
 		return err
 	}
-	own := slices.DeleteFunc(slices.Clone(e.Started), func(text string) bool {
-		v, _ := option.ParseVar(text)
-		return slices.Contains(e.sides, text) || e.Options().ByName(v.Name) == v.Value
+	own := slices.DeleteFunc(servers.Vars(), func(v option.Var) bool {
+		return slices.Contains(e.sides, v) || e.Options().ByName(v.Name) == v.Value
 	})
-	if p, err = p.WithOwn(own...); err != nil {
+	if p, err = p.WithOwn(option.Strings(own)...); err != nil {
 		return err
 	}
 	var said rig.Capture
@@ -199,7 +200,7 @@ func (e *Engine) FaultsRate(ctx context.Context) (int64, error) {
 
 // CannotHold says why the product or the hosts cannot run so many Raft groups, or returns "".
 func (e *Engine) CannotHold(ctx context.Context, groups int) string {
-	p, err := e.with(option.RAFT_GROUPS.Is(groups))
+	p, err := e.with(spec.Servers{Groups: spec.Is(groups)}.Vars()...)
 	if err != nil {
 		return err.Error()
 	}

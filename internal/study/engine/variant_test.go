@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"raftrig/internal/option"
 )
 
 // A profile is an option of the Makefile, which derives more from it than the server's flag.
@@ -11,7 +13,7 @@ func TestVariantOfAProfile(t *testing.T) {
 	const variant = "variant:\n\t@echo SERVER_BIN=$(OF)\n"
 	e := makefile(t, "FLAG = $(PROFILE)\n"+variant)
 	for side, want := range map[string]string{"stock": "PROFILE=stock", "tuned": "PROFILE=tuned", "v1.2.3": "SERVER_BIN=v1.2.3"} {
-		if got, err := e.Variant(t.Context(), side, "A"); err != nil || !slices.Equal(got, []string{want}) {
+		if got, err := e.Variant(t.Context(), side, "A"); err != nil || !slices.Equal(option.Strings(got), []string{want}) {
 			t.Errorf("%s: %q, %v; want %s", side, got, err, want)
 		}
 	}

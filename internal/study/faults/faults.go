@@ -14,6 +14,7 @@ import (
 	"raftrig/internal/fault"
 	"raftrig/internal/fault/faultcost"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/report"
 	"raftrig/internal/results/proof"
@@ -70,9 +71,9 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	if !c.Options.Has(option.FAIL_ON) && s.untimed && steps.OnlyWaits() { // liveness is checked only after a fault
 		s.failOn, _ = search.ParseProperties("safety")
 	}
-	s.Load = []string{"FAULTS=" + steps.String()}
+	s.Faults.Set(steps)
 	s.Length = scriptWindow(subject, steps)
-	sheet.Knobs = append(slices.DeleteFunc(slices.Clone(sheet.Knobs), func(k string) bool { return strings.HasPrefix(k, option.FAULTS.Is("")) }), s.Load...)
+	sheet.Knobs = append(study.Without(sheet.Knobs, option.FAULTS), spec.Run{Load: spec.Load{Faults: s.Faults}}.Options()...)
 	p := s.Plan(s)
 	p.Tolerates, p.Invalid = s.tolerates, s.invalid
 	switch {

@@ -58,7 +58,7 @@ func (k logKeeper) save(ctx context.Context, dir string) error {
 		return err
 	}
 	if k.options.Text(option.TRANSPORT) == "ssh" {
-		text, _ := k.eng.Output(ctx, "logs", "N=50000", "NODES=") // an unused spare has none
+		text, _ := k.eng.Output(ctx, "logs", option.N.To(50_000), option.NODES.Cleared()) // an unused spare has none
 		return os.WriteFile(filepath.Join(dir, "nodes.log"), []byte(text), 0o600)
 	}
 	return nodelog.Save(k.runDir(), dir)

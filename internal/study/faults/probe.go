@@ -14,6 +14,7 @@ import (
 	"raftrig/internal/fault/liveness"
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/study"
 	"raftrig/internal/study/engine"
 	"raftrig/internal/study/search"
@@ -26,15 +27,15 @@ import (
 // probe starts a cluster to learn what the product and the hosts allow, and completes the Space.
 func probe(ctx context.Context, s *search.Search, subject *study.Subject, kinds []fault.Kind) error {
 	options := subject.Options()
-	var servers []string
+	var servers spec.Servers
 	offered := subject.Durabilities(ctx)
 	if !options.Has(option.DURABLE) && !stock(options) && len(offered) != 1 { // as faults does
-		servers = []string{"DURABLE=" + record.Written}
+		servers.Durable.Set(record.Written)
 	}
 	var nodes []engine.Node
 	var lacks map[fault.Kind]string
 	var fixedLeader bool
-	err := subject.Fresh(ctx, func() (err error) {
+	err := subject.Fresh(ctx, servers, func() (err error) {
 		if nodes, err = subject.Nodes(ctx); err == nil {
 			lacks, err = subject.Lacks(ctx, kinds)
 		}
@@ -43,14 +44,14 @@ func probe(ctx context.Context, s *search.Search, subject *study.Subject, kinds 
 			delete(lacks, fault.Transfer)
 		}
 		return err
-	}, servers...)
+	})
 	if err != nil {
 		return err
 	}
 	node := nodes[max(0, slices.IndexFunc(nodes, func(n engine.Node) bool { return n.Leads }))]
 	nonVoters := options.Int(option.NON_VOTERS)
 	space := &s.Space
-	space.Nodes, space.Durable, space.Flags, space.Hosts = len(nodes)-nonVoters, node.Durable, subject.Options().Text(option.FLAGS), inventory.MaxNodes-nonVoters
+	space.Nodes, space.Durable, space.Hosts = len(nodes)-nonVoters, node.Durable, inventory.MaxNodes-nonVoters
 	if len(offered) == 1 { // the nodes need not report it
 		space.Durable = cmp.Or(space.Durable, offered[0])
 	}
@@ -97,7 +98,7 @@ func probe(ctx context.Context, s *search.Search, subject *study.Subject, kinds 
 // arrives only as text.
 func refusesTransfer(ctx context.Context, subject *study.Subject, nodes []engine.Node) bool {
 	to := nodes[max(0, slices.IndexFunc(nodes, func(n engine.Node) bool { return !n.Leads }))].Node
-	err := subject.Make(ctx, "transfer-leader", fmt.Sprint("TO=", to))
+	err := subject.Make(ctx, "transfer-leader", option.TO.To(to))
 	return err != nil && strings.Contains(err.Error(), errors.ErrUnsupported.Error())
 }
 

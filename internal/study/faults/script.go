@@ -9,6 +9,7 @@ import (
 	"raftrig/internal/cluster"
 	"raftrig/internal/fault"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/study"
 	"raftrig/internal/study/engine"
 	"raftrig/internal/study/search"
@@ -64,7 +65,7 @@ func (s *faultRuns) defaultScript(ctx context.Context, running bool, durable str
 	if running || !needsNodes {
 		err = ask()
 	} else {
-		err = s.Subject.Fresh(ctx, ask)
+		err = s.Subject.Fresh(ctx, spec.Servers{}, ask)
 	}
 	if err != nil {
 		return nil, err
@@ -78,8 +79,9 @@ func (s *faultRuns) defaultScript(ctx context.Context, running bool, durable str
 	})
 	// The default script grows at its end, and a plan of an older version keeps its own.
 	stored, _ := s.Begun()
+	planned := option.Set{}.With(stored.Knobs...).Text(option.FAULTS)
 	for n := 1; n < len(steps); n++ {
-		if slices.Contains(stored.Knobs, "FAULTS="+steps[:n].String()) && (stored.Settings == nil || steps[:n].IsDefault()) {
+		if planned == steps[:n].String() && (stored.Settings == nil || steps[:n].IsDefault()) {
 			fmt.Fprintf(s.notes, "note: %s was planned with a shorter script; another NAME runs the current one\n", s.CSV())
 			return steps[:n], nil
 		}
@@ -87,7 +89,7 @@ func (s *faultRuns) defaultScript(ctx context.Context, running bool, durable str
 	if former := storedQuickScript(stored.Knobs); s.quick && former != nil {
 		return former, nil
 	}
-	if slices.Contains(stored.Knobs, "FAULTS="+steps.String()) { // older versions ignored the durability
+	if planned != "" && planned == steps.String() { // older versions ignored the durability
 		return steps, nil
 	}
 	if steps = promised(steps, durable, s.notes); len(steps) == 0 {

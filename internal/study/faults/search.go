@@ -18,6 +18,7 @@ import (
 	"raftrig/internal/host/hostlock"
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
@@ -73,14 +74,14 @@ func runSearch(ctx context.Context, c *study.Command) (render.Result, error) {
 	s.Product, s.FailOn, s.Known = subject.Product, properties, catalog.Find(subject.Product).Bugs
 	s.Space.Groups = slices.Max(option.GroupCounts(subject.Options()))
 	s.Space.Varies, s.Space.MinNodes, s.Space.MaxNodes = space.Varies, space.MinNodes, space.MaxNodes
-	runner := search.Commands{Executor: subject.Executor, Product: subject.Product, Given: repeated(subject)}
+	runner := search.Commands{Executor: subject.Executor, Product: subject.Product, User: subject.Options(), Given: repeated(subject)}
 	if catalog.Find(subject.Product).Class == "" {
 		runner.Product = subject.Engine.Folder
 	} else if options := subject.Options(); options.Text(option.PROFILE) != "stock" && !stock(options) {
 		s.Untried = []string{"the stock settings (PROFILE=stock)"}
 	}
 	if c.Options.Has(option.RATE) {
-		runner.Given = append(runner.Given, option.RATE.Is(offered))
+		runner.Given = append(runner.Given, spec.Run{Load: spec.Load{Rate: spec.Is(offered)}}.Options()...)
 	}
 	s.Runner = runner
 	if err := probe(ctx, s, subject, kinds); err != nil {
@@ -205,7 +206,8 @@ func repeated(subject *study.Subject) (options []string) {
 		if option.In(v.Name, option.CLUSTER, option.NON_VOTERS, option.SPARES) {
 			s, ofHosts = stored.Get(option.Named(v.Name)).String(), false
 		}
-		if !ofHosts && v.Name != "DELAY" && !slices.Contains([]string{"RTT=0", "RTT=0s"}, s) && !strings.HasPrefix(v.Value, "sha256:") {
+		noRTT := option.In(v.Name, option.RTT) && (v.Value == "0" || v.Value == "0s")
+		if !ofHosts && v.Name != "DELAY" && !noRTT && !strings.HasPrefix(v.Value, "sha256:") {
 			options = append(options, s)
 		}
 	}

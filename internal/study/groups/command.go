@@ -12,6 +12,7 @@ import (
 
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/report/scaling"
 	"raftrig/internal/results"
@@ -38,7 +39,8 @@ func Compare(ctx context.Context, c *study.Command) (render.Result, error) {
 		return nil, exit.Usagef("DURABLE=memory: a restarted cluster needs its log: use written or synced, or leave restart out of ONLY")
 	}
 	// A product is skipped only if it has no groups at all.
-	c.Knobs = append(c.Knobs, option.RAFT_GROUPS.Is(slices.Min(results.Where(y.counts, func(n int) bool { return n > 1 }))))
+	fewest := slices.Min(results.Where(y.counts, func(n int) bool { return n > 1 }))
+	c.Fix(spec.Run{Servers: spec.Servers{Groups: spec.Is(fewest)}})
 	var err error
 	if _, y.subjects, err = c.Subjects(ctx); err != nil {
 		return nil, err

@@ -8,10 +8,13 @@ import (
 	"time"
 
 	"raftrig/internal/analysis/figures"
+	"raftrig/internal/fault"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/report/scaling"
 	"raftrig/internal/results"
 	"raftrig/internal/study"
+	"raftrig/loadgen"
 	"raftrig/record"
 )
 
@@ -74,9 +77,9 @@ func (y *strategy) Next(s *study.Subject) (study.Job, bool) {
 func (y *strategy) faultRate() int64 { return min(y.rate, 100) }
 
 func (y *strategy) job(c cluster, p scaling.Part) study.Job {
-	job := study.Job{Kind: c.kind(p), Servers: []string{option.RAFT_GROUPS.Is(c.groups)}, Optional: true}
+	job := study.Job{Kind: c.kind(p), Servers: spec.Servers{Groups: spec.Is(c.groups)}, Optional: true}
 	if study.ChosenForRestarts(c.Subject) == "" {
-		job.Servers = append(job.Servers, option.DURABLE.Is(record.Synced))
+		job.Servers.Durable.Set(record.Synced)
 	}
 	active, window := c.groups, y.window
 	if given := c.Options().Int(option.ACTIVE_GROUPS); given > 0 {
@@ -84,19 +87,23 @@ func (y *strategy) job(c cluster, p scaling.Part) study.Job {
 	}
 	switch p {
 	case scaling.Idle:
-		job.Load, active = study.OpenLoop(option.RateForApply(c.Options(), scaling.IdleRate)), 1
+		job.Load, active = spec.OpenLoop(option.RateForApply(c.Options(), scaling.IdleRate)), 1
 	case scaling.Active:
-		job.Load = append(study.OpenLoop(y.rate), "ARRIVAL=poisson")
+		job.Load = spec.OpenLoop(y.rate)
+		job.Load.Arrival.Set(loadgen.Poisson)
 	case scaling.Failover:
-		job.Load, job.Script, window = study.OpenLoop(y.faultRate()), func(int) string { return "1s kill leader until served" }, time.Second
+		job.Load, window = spec.OpenLoop(y.faultRate()), time.Second
+		job.Load.Faults.Set(fault.MustParse("1s kill leader until served"))
 	case scaling.Restart:
-		job.Load, job.Script, window = study.OpenLoop(y.faultRate()), func(int) string { return "1s restart nodes" }, time.Second
+		job.Load, window = spec.OpenLoop(y.faultRate()), time.Second
+		job.Load.Faults.Set(fault.MustParse("1s restart nodes"))
 	case scaling.Ceiling:
-		threads := strconv.Itoa(c.threads())
-		job.Kind, job.Load, window = job.Kind+" "+threads, []string{"MODE=closed", "THREADS=" + threads}, window/2
+		job.Kind, job.Load, window = fmt.Sprint(job.Kind, " ", c.threads()), spec.ClosedLoop(c.threads()), window/2
 	}
-	job.Load = append(job.Load, option.ACTIVE_GROUPS.Is(active), "WARMUP=1s", option.MEASURE.Is(window))
-	job.ExactWarmup = job.Script != nil
+	job.Load.ActiveGroups.Set(active)
+	job.Load.Warmup.Set(time.Second)
+	job.Load.Measure.Set(window)
+	job.ExactWarmup = !job.Load.Faults.Inherited()
 	job.Name, job.Progress = string(p), fmt.Sprintf("%s, %s ", scaling.Name(c.Name, c.groups), p)
 	return job
 }
@@ -124,7 +131,7 @@ func (y *strategy) parse(r study.Result) (cluster, scaling.Part) {
 
 // Ahead implements study.Strategy, with the times of typical runs on two cores.
 func (y *strategy) Ahead(s *study.Subject) (work []study.Work) {
-	const fault = 10 * time.Second
+	const faultTime = 10 * time.Second
 	for _, groups := range y.counts {
 		c := cluster{s, groups}
 		for _, p := range y.todo(c) {
@@ -132,7 +139,7 @@ func (y *strategy) Ahead(s *study.Subject) (work []study.Work) {
 			if p == scaling.Ceiling {
 				w.Runs, w.Length = max(1, len(results.Loads)-len(c.resultsOf(p))), y.window/2
 			} else if slices.Contains([]scaling.Part{scaling.Failover, scaling.Restart}, p) {
-				w.Length = fault
+				w.Length = faultTime
 			}
 			work = append(work, w)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"raftrig/internal/analysis/swept"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/study"
 	"raftrig/internal/text/display"
@@ -35,11 +36,11 @@ type agreement struct {
 
 func (a *agreement) Next(s *study.Subject) (study.Job, bool) {
 	if len(s.Results) == 0 {
-		return study.Job{Kind: "closed", Load: []string{"MODE=closed", option.THREADS.Is(a.threads)}}, true
+		return study.Job{Kind: "closed", Load: spec.ClosedLoop(a.threads)}, true
 	}
-	load := study.OpenLoop(int64(math.Round(s.Results[0].Row.Achieved)))
+	load := spec.OpenLoop(int64(math.Round(s.Results[0].Row.Achieved)))
 	if slo, _ := record.ParseSLO(s.Options().Text(option.SLO)); len(slo.Rates()) > 0 { // the closed loop has decided those
-		load = append(load, option.SLO.Is(slo.Latencies()))
+		load.SLO.Set(slo.Latencies())
 	}
 	return study.Job{Kind: "open", Load: load}, len(s.Results) == 1
 }

@@ -9,6 +9,8 @@ import (
 
 	"raftrig/internal/dev/sim"
 	"raftrig/internal/dev/simtest"
+	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/study"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -111,7 +113,7 @@ func TestAgree(t *testing.T) {
 
 // A pause of exactly 500 ms that begins just after a send delays no request by 500 ms.
 func TestPauseCoversTheNextSend(t *testing.T) {
-	for extra, passes := range map[time.Duration]bool{0: false, study.UntilNextSend([]string{"RATE=200"}): true} {
+	for extra, passes := range map[time.Duration]bool{0: false, study.UntilNextSend(spec.OpenLoop(200), option.Set{}): true} {
 		script := sim.Script{Latency: func(int, int64) int64 { return ms / 10 }, Stalls: []sim.Span{{From: 5101 * ms, To: 5601*ms + int64(extra)}}}
 		_, faults, err := Stalled(simtest.Play(t, window(loadgen.Config{Mode: loadgen.Open, Rate: 200}), script), 5, 0.5)
 		if err != nil || (faults == nil) != passes {

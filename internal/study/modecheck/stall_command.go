@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
@@ -30,11 +31,12 @@ func RunStall(ctx context.Context, c *study.Command) (render.Result, error) {
 	// Every request that is scheduled during the pause has to be sent. The client's own cap has room for
 	// a second of them; this one has room for twice the pause.
 	if pause > time.Second && !options.Has(option.MAX_INFLIGHT) {
-		subject.AddKnob(option.MAX_INFLIGHT.Is(max(1000, 2*int64(float64(rate)*(pause.Seconds()+1)))))
+		limit := max(1000, 2*int64(float64(rate)*(pause.Seconds()+1)))
+		subject.Fix(spec.Run{Load: spec.Load{MaxInflight: spec.Is(limit)}})
 	}
 	s := &stall{pair: pair{subject}, pause: pause, failures: []string{}, jobs: []study.Job{
-		{Kind: "open", Load: study.OpenLoop(rate), Pause: pause},
-		{Kind: "closed", Load: []string{"MODE=closed", option.THREADS.Is(threads)}, Pause: pause},
+		{Kind: "open", Load: spec.OpenLoop(rate), Pause: pause},
+		{Kind: "closed", Load: spec.ClosedLoop(threads), Pause: pause},
 	}}
 	return c.Execute(ctx, s.plan(s))
 }

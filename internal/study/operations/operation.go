@@ -5,6 +5,8 @@ package operations
 import (
 	"fmt"
 	"strings"
+
+	"raftrig/internal/fault"
 )
 
 // Operation is one thing that is done to a loaded cluster.
@@ -26,20 +28,20 @@ var All = []Operation{ReplaceFollower, ReplaceLeader, RollingRestart, ColdStart,
 func (o Operation) replaces() bool { return o == ReplaceFollower || o == ReplaceLeader }
 
 // script returns the operation's fault script for a cluster of that many nodes.
-func (o Operation) script(nodes int) string {
+func (o Operation) script(nodes int) fault.Script {
 	switch o {
 	case ReplaceFollower:
-		return "calm replace follower"
+		return fault.MustParse("calm replace follower")
 	case ReplaceLeader:
-		return "calm replace leader"
+		return fault.MustParse("calm replace leader")
 	case ColdStart:
-		return "calm restart nodes"
+		return fault.MustParse("calm restart nodes")
 	case Spike:
-		return "6s rate 3x for 5s"
+		return fault.MustParse("6s rate 3x for 5s")
 	}
 	var steps []string
 	for id := 1; id <= nodes; id++ {
 		steps = append(steps, fmt.Sprintf("calm restart %d", id))
 	}
-	return strings.Join(steps, "; ")
+	return fault.MustParse(strings.Join(steps, "; "))
 }

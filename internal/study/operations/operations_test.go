@@ -12,7 +12,7 @@ import (
 func TestScriptsParse(t *testing.T) {
 	for _, o := range All {
 		for _, nodes := range []int{3, 5} {
-			steps, err := fault.Parse(o.script(nodes), nodes)
+			steps, err := fault.Parse(o.script(nodes).String(), nodes)
 			if err != nil || (steps.Spares() == 1) != o.replaces() || o == RollingRestart && len(steps) != nodes {
 				t.Errorf("%s on %d nodes: %v, %v", o, nodes, steps, err)
 			}
@@ -26,10 +26,10 @@ func TestSummarize(t *testing.T) {
 		return record.Fault{Line: "calm restart " + id, BegunAtS: [2]float64{at, at + 1}, UndoneAtS: &[2]float64{at + 1, at + 2}, CaughtUpS: new(2.0), OutageS: at / 100, P99BeforeUS: 1000, P99DuringUS: at * 1000}
 	}
 	rolling := func(run *record.Run) {
-		run.Script, run.Faults = RollingRestart.script(2), []record.Fault{restart("1", 20), restart("2", 10)}
+		run.Script, run.Faults = RollingRestart.script(2).String(), []record.Fault{restart("1", 20), restart("2", 10)}
 	}
 	replace := func(run *record.Run) {
-		run.Script = ReplaceLeader.script(3)
+		run.Script = ReplaceLeader.script(3).String()
 		run.Faults = []record.Fault{{Membership: &record.Membership{RedundantS: new(7.0), ReceivedBytes: 300 << 20, ReceivedBy: record.BySockets}, SnapshotsInstalled: 1, OutageS: 2}}
 	}
 	for want, c := range map[string]struct {

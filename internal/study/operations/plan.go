@@ -1,7 +1,6 @@
 package operations
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +9,7 @@ import (
 
 	"raftrig/internal/analysis/ratesearch"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/report"
 	"raftrig/internal/study"
 	"raftrig/internal/text/textfile"
@@ -59,7 +59,7 @@ func (s *strategy) add(ctx context.Context, subject *study.Subject) {
 		x.End(err)
 		return
 	}
-	x.preload = x.Make(ctx, "known", "PRELOAD=1") == nil
+	x.preload = x.Make(ctx, "known", option.PRELOAD.To(true)) == nil
 	for _, o := range s.operations {
 		if o.replaces() && x.FixedMembers(ctx) {
 			x.results[o] = Result{Operation: o, Product: x.Name, Unsupported: "its members are fixed"}
@@ -93,24 +93,33 @@ func (s *strategy) Next(subject *study.Subject) (study.Job, bool) {
 	o := todo[0]
 	job := study.Job{Kind: string(o), Order: []int{slices.Index(s.operations, o)}, Progress: fmt.Sprintf("%s %s ", x.Name, o)}
 	if study.ChosenForRestarts(x.Subject) == "" {
-		job.Servers = append(job.Servers, "DURABLE="+record.Written)
+		job.Servers.Durable.Set(record.Written)
 	}
 	// The throughput run has the spare too, so that a missing one is refused before any load.
 	if o.replaces() || o == throughput && slices.ContainsFunc(todo, Operation.replaces) {
-		job.Servers = append(job.Servers, "SPARES=1")
+		job.Servers.Spares.Set(1)
 	}
 	window := 10 * time.Second
-	if job.Load = study.ClosedLoop(); o != throughput {
-		job.Load, job.Script, window = study.OpenLoop(x.rate), o.script, 5*time.Second
+	job.Load = spec.ClosedLoop(study.ThroughputThreads)
+	if o != throughput {
+		job.Load, job.Script, window = spec.OpenLoop(x.rate), o.script, 5*time.Second
 	}
-	// The user's own windows take precedence.
-	job.Load = append(job.Load, fmt.Sprint("SIZE=", s.size),
-		"WARMUP="+cmp.Or(study.Chosen(x.Subject, option.WARMUP), max(2*time.Second, x.cold).String()),
-		"MEASURE="+cmp.Or(study.Chosen(x.Subject, option.MEASURE), window.String()))
+	job.Load.Size.Set(s.size)
+	job.Load.Warmup.Set(x.chosen(option.WARMUP, max(2*time.Second, x.cold)))
+	job.Load.Measure.Set(x.chosen(option.MEASURE, window))
 	if x.preload {
-		job.Load = append(job.Load, "PRELOAD=1", fmt.Sprint("KEYS=", max(1, s.state/s.size)))
+		job.Load.Preload.Set(true)
+		job.Load.Keys.Set(max(1, s.state/s.size))
 	}
 	return job, true
+}
+
+// chosen returns the user's own window, which takes precedence over the usual one.
+func (x *product) chosen(k option.DurationKey, usual time.Duration) time.Duration {
+	if study.Chosen(x.Subject, k) == "" {
+		return usual
+	}
+	return x.Subject.Options().Duration(k, usual)
 }
 
 // Ahead has the times of typical runs on a host with two cores.

@@ -14,23 +14,29 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"raftrig/internal/fault/outage"
 	"raftrig/internal/fault/power"
 	"raftrig/internal/host/hostlock"
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/study/engine"
 	"raftrig/internal/system/exit"
+	"raftrig/loadgen"
 	"raftrig/record"
 )
 
 // What a run is, when the knobs do not say otherwise. It lasts until the nodes have
 // power again, or its proof waits for them.
-var load = []string{"MODE=closed", "THREADS=50", "WARMUP=0", "MEASURE=4s", "DRAIN_TIMEOUT=1s", "LEADER=0"}
+var load = spec.Load{
+	Mode: spec.Is(loadgen.Closed), Threads: spec.Is(50), Leader: spec.Is(0),
+	Warmup: spec.Is[time.Duration](0), Measure: spec.Is(4 * time.Second), DrainTimeout: spec.Is(time.Second),
+}
 
 // oneNodeRounds allows for failures that find the node waiting for the sync of another file.
 const oneNodeRounds = 3
@@ -49,7 +55,6 @@ type trial struct {
 	runDir   string
 	rounds   int
 	random   *rand.Rand
-	nodes    []string // variables of make, by which nodes are started
 	// snapshots says that a node has restarted with a snapshot.
 	snapshots bool
 	result
@@ -63,7 +68,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	t := &trial{progress: c.Progress, runDir: filepath.Join(c.Workspace.Root, "run")}
 	t.rounds = c.Count(option.ROUNDS, study.Default(c, outage.Rounds, quickRounds), 1, study.MaxRuns)
 	seed := cmp.Or(c.Seed(), rand.Uint64())
-	c.Knobs = slices.Concat(load, c.Knobs)
+	c.Knobs = slices.Concat(spec.Run{Load: load}.Options(), c.Knobs)
 	var err error
 	if t.subject, err = c.Subject(); err != nil || c.Check {
 		return nil, err

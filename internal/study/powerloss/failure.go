@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"raftrig/internal/fault/outage"
+	"raftrig/internal/option"
 	"raftrig/internal/study/engine"
 	"raftrig/internal/text/listing"
 	"raftrig/record"
@@ -42,7 +43,7 @@ func (s *series) failAndRestart(ctx context.Context, r outage.Round) error {
 // awaitExit waits for the killed nodes. It uses the product's signal command, which a Makefile may
 // extend to processes of its own.
 func (t *trial) awaitExit(ctx context.Context) error {
-	_ = t.eng.Make(ctx, "signal", "SIG=KILL") // fails for the nodes that have exited already
+	_ = t.eng.Make(ctx, "signal", option.SIG.To("KILL")) // fails for the nodes that have exited already
 	nodes, err := t.eng.Nodes(ctx)
 	for _, n := range nodes {
 		if n.Err == nil {
@@ -79,7 +80,7 @@ func (s *series) restart(ctx context.Context, first []int) error {
 			return err
 		}
 	}
-	if err := s.eng.Make(ctx, "up", s.nodes...); err != nil {
+	if err := s.eng.Make(ctx, "up"); err != nil {
 		return fmt.Errorf("%w: %w", errStart, err)
 	}
 	nodes, err := s.eng.Nodes(ctx)
@@ -93,7 +94,7 @@ func (t *trial) elect(ctx context.Context, ids []int) {
 	limited, cancel := context.WithTimeout(ctx, electionLimit)
 	defer cancel()
 	names := listing.Join(ids, ",")
-	err := t.eng.Make(limited, "start", "NODES="+names)
+	err := t.eng.Make(limited, "start", option.NODES.To(names))
 	for err == nil { // start does not wait where forming the cluster is a step of its own
 		var nodes []engine.Node
 		if nodes, err = t.eng.Nodes(limited); slices.ContainsFunc(nodes, func(n engine.Node) bool { return n.Leads }) {

@@ -14,7 +14,7 @@ const recoveryLimit = time.Minute
 // awaitRecovery starts the nodes, and waits until they serve from their own data. Forming the
 // cluster again would recreate what they have lost, such as a stream.
 func (t *trial) awaitRecovery(ctx context.Context) error {
-	if err := t.eng.Make(ctx, "start", t.nodes...); err != nil {
+	if err := t.eng.Make(ctx, "start"); err != nil {
 		return fmt.Errorf("%w: %w", errStart, err)
 	}
 	for deadline := time.Now().Add(recoveryLimit); ; time.Sleep(200 * time.Millisecond) {

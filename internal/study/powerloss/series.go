@@ -15,6 +15,7 @@ import (
 	"raftrig/internal/fault/outage"
 	"raftrig/internal/fault/power"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/results/check"
 	"raftrig/internal/results/proof"
@@ -30,7 +31,7 @@ const (
 	// failureSecond is the second of a run's measured window after which the power fails.
 	failureSecond = 2
 	// snapshotEvery is about half a second of entries while a majority has slow disks.
-	snapshotEvery = "1000"
+	snapshotEvery = 1000
 )
 
 // series is the strategy that makes the power failures of one new cluster. Each round is one run with one failure.
@@ -56,7 +57,7 @@ func (s *series) run(ctx context.Context) error {
 	if err := s.prepare(); err != nil {
 		return err
 	}
-	if err := s.eng.Make(ctx, "up", s.nodes...); err != nil {
+	if err := s.eng.Make(ctx, "up"); err != nil {
 		if s.extraOneNode && ctx.Err() == nil {
 			fmt.Fprintf(s.progress, "%s: not covered: a cluster of one node, which did not start: %v\n", s.eng.Name, err)
 			return nil
@@ -103,14 +104,14 @@ func (s *series) prepare() error {
 		}
 		s.disks = append(s.disks, d)
 	}
-	s.nodes = []string{"DURABLE=" + s.durable, "DATA_DIR=" + dir}
+	servers := spec.Servers{Durable: spec.Is(spec.Durability(s.durable)), DataDir: spec.Is(dir)}
 	if s.durable == record.Synced && !s.subject.Options().Has(option.SNAPSHOT_EVERY) {
-		s.nodes = append(s.nodes, "SNAPSHOT_EVERY="+snapshotEvery)
+		servers.SnapshotEvery.Set(snapshotEvery)
 	}
 	if s.extraOneNode {
-		s.nodes = append(s.nodes, "CLUSTER=1")
+		servers.Nodes.Set(1)
 	}
-	s.eng.Started, s.total.Durable = s.nodes, s.durable
+	s.eng.Started, s.total.Durable = servers, s.durable
 	return nil
 }
 
@@ -212,12 +213,12 @@ func (s *series) judge(ctx context.Context, r engine.Result) error {
 	}
 	checks := proof.Safety(r.Run)
 	if checks.Corroborated() && checks.Get(proof.Writes).Result == check.Passed {
-		return s.eng.Make(ctx, "verify", "RECORD="+r.Row.Record)
+		return s.eng.Make(ctx, "verify", option.RECORD.To(r.Row.Record))
 	}
 	// The run's own check may have met a cluster of which only some nodes had restarted. It is
 	// repeated on all of them, and must then identify the writes.
 	if checks.Result() == check.NotChecked && s.durable == record.Synced {
-		printed, err := s.eng.Output(ctx, "verify", "RECORD="+r.Row.Record, "FORMAT=json")
+		printed, err := s.eng.Output(ctx, "verify", option.RECORD.To(r.Row.Record), option.FORMAT.To("json"))
 		var verified struct{ Proof record.Proof }
 		if err != nil || json.Unmarshal([]byte(printed), &verified) == nil && verified.Proof.Writes.Result == record.Passed {
 			return err

@@ -9,9 +9,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/catalog"
+	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 )
@@ -127,7 +130,7 @@ func measure(ctx context.Context, batch []*Figure, run Runner) {
 		if len(batch) == 0 || ctx.Err() != nil {
 			return
 		}
-		out, err := run(append(batch[0].command(), "FORMAT=json", "PRODUCTS="+strings.Join(products, ",")))
+		out, err := run(append(batch[0].command(), option.Strings([]option.Var{option.FORMAT.To("json"), option.PRODUCTS.To(strings.Join(products, ","))})...))
 		var replies []result
 		if json.Unmarshal(out, &replies) != nil {
 			replies = nil
@@ -152,20 +155,26 @@ func measure(ctx context.Context, batch []*Figure, run Runner) {
 // it does not resume the user's plan.
 func (f *Figure) command() []string {
 	if f.Kind == failover {
-		return []string{"choose", "NAME=recheck", "ONLY=crashes", "SLO=p99<20ms"}
+		return commandLine("choose", option.NAME.To("recheck"), option.ONLY.To("crashes"), option.SLO.To("p99<20ms"))
 	}
 	if f.Conditions == smallVolume {
-		return append([]string{"compare", "NAME=recheck-" + smallVolume, "ONLY=ceiling", "PAUSE=0s"}, f.Options...)
+		return append(commandLine("compare", option.NAME.To("recheck-"+smallVolume), option.ONLY.To("ceiling"), option.PAUSE.To(0)), f.Options...)
 	}
 	// In a shorter closed loop, the drain of a full window makes the run INVALID.
-	only, window := "ceiling", "10s"
+	only, window := "ceiling", 10*time.Second
 	if f.Rate == figures.LightRate {
-		only, window = "light", "6s"
+		only, window = "light", 6*time.Second
 	} else if f.Kind == latency {
-		only, window = "moderate", "4s"
+		only, window = "moderate", 4*time.Second
 	}
-	return []string{"compare", "NAME=" + strings.Join([]string{"recheck", f.Kind, f.Conditions, f.Profile}, "-"),
-		"CONDITIONS=" + f.Conditions, "PROFILE=" + f.Profile, "ONLY=" + only, "WINDOW=" + window, "PAUSE=0s"}
+	run := spec.Run{Conditions: spec.Conditions{Preset: spec.Is(f.Conditions)}, Servers: spec.Servers{Profile: spec.Is(spec.Profile(f.Profile))}}
+	name := option.NAME.To(strings.Join([]string{"recheck", f.Kind, f.Conditions, f.Profile}, "-"))
+	plan := []option.Var{option.ONLY.To(only), option.WINDOW.To(window), option.PAUSE.To(0)}
+	return commandLine("compare", slices.Concat([]option.Var{name}, run.Vars(option.Set{}), plan)...)
+}
+
+func commandLine(command string, options ...option.Var) []string {
+	return append([]string{command}, option.Strings(options)...)
 }
 
 // take stores a measurement, and reports whether only an INVALID run prevented one.

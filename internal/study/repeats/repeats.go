@@ -46,7 +46,7 @@ func (s *repeats) Next(*study.Subject) (study.Job, bool) {
 	n := len(s.subject.Results)
 	job := study.Job{Progress: fmt.Sprintf("run %d of %d  ", n+1, s.runs)}
 	if prefix := s.subject.Options().Text(option.HDR_OUT); prefix != "" {
-		job.Load = []string{fmt.Sprintf("HDR_OUT=%s-%d", prefix, n+1)}
+		job.Load.HDROut.Set(fmt.Sprintf("%s-%d", prefix, n+1))
 	}
 	return job, n < s.runs
 }

@@ -1,25 +1,35 @@
 package reproduce
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
+	"raftrig/loadgen"
 )
 
-// clientKnobs are those of the reference's client, one spinning lane, unless the user has set them.
+// client returns the reference's client, one spinning lane, unless the user has chosen otherwise.
 // Beside the servers, a lane spins only if it has a core to itself, as by default.
-func (p *product) clientKnobs() []string {
-	knobs, options := []string{"LANES=1"}, p.Subject.Options()
-	if len(p.Results) > 0 { // a resumed study keeps its own, and the runner keeps the pacing
-		k := p.Results[0].Knobs
-		knobs[0] = fmt.Sprint("LANES=", max(1, k.Lanes/max(1, k.Clients)))
-	} else if topology := options.From(option.EnvFile).Text(option.TOPOLOGY); options.Text(option.TRANSPORT) == "ssh" && (topology == "multi_az" || topology == "single_az") {
-		knobs = append(knobs, "PACE=spin")
+func (p *product) client() (lanes spec.Value[int], pace spec.Value[loadgen.Pace]) {
+	resumed := len(p.Results) > 0 // such a study keeps its lanes, and the runner keeps the pacing
+	if !p.setsKnob(option.LANES) {
+		lanes.Set(1)
+		if resumed {
+			k := p.Results[0].Knobs
+			lanes.Set(max(1, k.Lanes/max(1, k.Clients)))
+		}
 	}
-	return slices.DeleteFunc(knobs, func(knob string) bool {
-		name, _, _ := strings.Cut(knob, "=")
-		return options.Has(option.Named(name)) || p.overrides(knob) || strings.Contains(options.Text(option.FLAGS), "-"+strings.ToLower(name))
-	})
+	options := p.Subject.Options()
+	topology := options.From(option.EnvFile).Text(option.TOPOLOGY)
+	onEC2 := options.Text(option.TRANSPORT) == "ssh" && (topology == "multi_az" || topology == "single_az")
+	if onEC2 && !resumed && !p.setsKnob(option.PACE) {
+		pace.Set(loadgen.Spin)
+	}
+	return lanes, pace
+}
+
+// setsKnob reports whether the user has set a knob, as an option or in FLAGS.
+func (p *product) setsKnob(k option.Key) bool {
+	options := p.Subject.Options()
+	return options.Has(k) || p.overrides(k) || strings.Contains(options.Text(option.FLAGS), "-"+strings.ToLower(k.String()))
 }

@@ -37,7 +37,7 @@ func TestClientIsTheReferences(t *testing.T) {
 			subject.Results[0].Run = &record.Run{Knobs: record.Knobs{Lanes: 4, Clients: 2}}
 		}
 		job, _ := s.Next(subject)
-		got := slices.DeleteFunc(job.Load, func(k string) bool { return !strings.HasPrefix(k, "LANES=") && !strings.HasPrefix(k, "PACE=") })
+		got := slices.DeleteFunc(job.Options(), func(k string) bool { return !strings.HasPrefix(k, "LANES=") && !strings.HasPrefix(k, "PACE=") })
 		if strings.Join(got, " ") != want {
 			t.Errorf("%q: %v, want %s", settings, got, want)
 		}

@@ -99,8 +99,8 @@ func (s *Study) differencesOf(p *product, x step) (all []difference) {
 	}
 	options := p.Subject.Options()
 	given := results.Where(s.Given, func(o string) bool { return o != option.CLUSTER.Is(referenceNodes) }) // ZONES implies it
-	for _, reference := range option.ParseVars(append([]string{option.MAX_INFLIGHT.Is("")}, p.ref.options...)) {
-		if k := option.Named(reference.Name); !options.Given(k) && p.overrides(reference.String()) && options.Text(k) != reference.Value {
+	for _, reference := range append(option.Clear(option.MAX_INFLIGHT), p.ref.options...) {
+		if k := option.Named(reference.Name); !options.Given(k) && p.overrides(k) && options.Text(k) != reference.Value {
 			given = append(given, options.Get(k).String()) // from .env or the environment
 		}
 	}

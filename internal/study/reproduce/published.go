@@ -3,6 +3,7 @@ package reproduce
 import (
 	"path/filepath"
 
+	"raftrig/internal/option"
 	"raftrig/sweep/ladder"
 )
 
@@ -41,7 +42,7 @@ type figures struct {
 // reference is how one product was measured, and with which results.
 type reference struct {
 	// options apply to its servers and to every run.
-	options []string
+	options []option.Var
 	burst   int
 	// fixedSize is set if its protocol fixes the request size, and spins if it ran with
 	// SPIN_IDLE=1, which implies dedicated threads.
@@ -69,8 +70,11 @@ type burstPair struct {
 
 var references = map[string]reference{
 	"braft": {
-		options: []string{"WORKLOAD=compare-exchange", "CACHE=1", "PIPELINE=4", "MAX_ENTRIES_SIZE=1024"}, fixedSize: true,
-		burst: largeBurst, inflight: func(int64) int64 { return 2000 },
+		options: []option.Var{
+			option.WORKLOAD.To("compare-exchange"), option.CACHE.To(true), option.PIPELINE.To(4), option.MAX_ENTRIES_SIZE.To(1024),
+		},
+		fixedSize: true,
+		burst:     largeBurst, inflight: func(int64) int64 { return 2000 },
 		twiceFrom: 100_000, twiceTo: 160_000, stallRate: 1000,
 
 		closed:      figures{Achieved: 94_560, P50US: 1016, P99US: 1913, P9999US: 2539, MaxUS: 3211},
@@ -92,7 +96,7 @@ var references = map[string]reference{
 		bursts:      []burstPair{{100_000, figures{P50US: 1320}, figures{P50US: 1358}}},
 	},
 	"aeron": {
-		options: []string{"APPOINTED_LEADER=1"}, spins: true,
+		options: []option.Var{option.APPOINTED_LEADER.To("1")}, spins: true,
 		burst: largeBurst, inflight: func(rate int64) int64 { return max(1000, rate/10) }, stallRate: 200,
 		// The reference says that its cap bounded the latency at 640k: 626k/s x 1.4 ms are about 900 requests.
 		sweepInflight: 1000,

@@ -10,13 +10,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"raftrig/internal/dev/sim"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/study"
 	"raftrig/internal/study/engine"
@@ -52,7 +52,7 @@ func (b *simulated) Build(context.Context) error { return b.build }
 
 func (b *simulated) Cold(context.Context) (time.Duration, error) { return time.Second, nil }
 
-func (b *simulated) Fresh(_ context.Context, use func() error, _ ...string) error {
+func (b *simulated) Fresh(_ context.Context, _ spec.Servers, use func() error) error {
 	b.starts++
 	return use()
 }
@@ -61,13 +61,9 @@ func (b *simulated) Measure(ctx context.Context, job study.Job, ready func([]eng
 	if err := ready([]engine.Node{{Node: 1, Durable: record.Memory}, {Node: 2}, {Node: 3}}); err != nil {
 		return study.Result{}, err
 	}
-	knobs := option.Set{}.With(job.Load...)
-	number := func(name string) int64 {
-		n, _ := strconv.ParseInt(knobs.ByName(name), 10, 64)
-		return n
-	}
-	l := Load{Threads: int(number("THREADS")), Rate: number("RATE"), Burst: int(number("BURST")), MaxInflight: number("MAX_INFLIGHT"),
-		Warmup: knobs.Duration(option.WARMUP, 0), Measure: knobs.Duration(option.MEASURE, 0), Pause: job.Pause}
+	given := job.Load
+	l := Load{Threads: given.Threads.Or(0), Rate: given.Rate.Or(0), Burst: given.Burst.Or(0), MaxInflight: given.MaxInflight.Or(0),
+		Warmup: given.Warmup.Or(0), Measure: given.Measure.Or(0), Pause: job.Pause}
 	if b.before != nil {
 		if err := cmp.Or(b.before(l), ctx.Err()); err != nil {
 			return study.Result{}, fmt.Errorf("%s: %w", job.Name, err)

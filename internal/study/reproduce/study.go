@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"raftrig/internal/analysis/swept"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/text/plural"
@@ -83,24 +83,40 @@ func (s *Study) Next(subject *study.Subject) (study.Job, bool) {
 			continue
 		}
 		job := study.Job{Kind: x.kind(), Pause: l.Pause, ExactWarmup: true, Name: fmt.Sprint(x.Part, " ", l), Progress: fmt.Sprintf("%s %s  ", p.Name, x.Part)}
-		job.Servers = slices.DeleteFunc(append([]string{"DURABLE=" + record.Memory}, p.ref.options...), p.overrides)
-		if job.Load = []string{"MODE=closed", fmt.Sprint("THREADS=", l.Threads), "BURST="}; l.Threads == 0 {
-			job.Load = append(study.OpenLoop(l.Rate), fmt.Sprint("BURST=", l.Burst))
-		}
-		job.Load = append(job.Load, "WARMUP="+l.Warmup.String(), "MEASURE="+l.Measure.String())
-		job.Load = append(job.Load, p.clientKnobs()...)
-		if limit := fmt.Sprint("MAX_INFLIGHT=", l.MaxInflight); l.MaxInflight > 0 && !p.overrides(limit) {
-			job.Load = append(job.Load, limit)
-		}
+		job.Servers, job.Load = p.servers(), p.load(l)
 		return job, true
 	}
 	return study.Job{}, false
 }
 
+// servers returns the reference's, apart from the options that the user has given.
+func (p *product) servers() (servers spec.Servers) {
+	servers.Settings = slices.DeleteFunc(slices.Clone(p.ref.options), func(v option.Var) bool { return p.overrides(option.Named(v.Name)) })
+	if !p.overrides(option.DURABLE) {
+		servers.Durable.Set(record.Memory)
+	}
+	return servers
+}
+
+// load returns a step's load, as the reference's client sent it.
+func (p *product) load(l Load) spec.Load {
+	load := spec.OpenLoop(l.Rate)
+	load.Burst.Set(l.Burst)
+	if l.Threads > 0 {
+		load = spec.ClosedLoop(l.Threads)
+		load.Burst.Clear()
+	}
+	load.Warmup.Set(l.Warmup)
+	load.Measure.Set(l.Measure)
+	load.Lanes, load.Pace = p.client()
+	if l.MaxInflight > 0 && !p.overrides(option.MAX_INFLIGHT) {
+		load.MaxInflight.Set(l.MaxInflight)
+	}
+	return load
+}
+
 // overrides reports whether the user has given an option, also as empty.
-func (p *product) overrides(knob string) bool {
-	name, _, _ := strings.Cut(knob, "=")
-	k := option.Named(name)
+func (p *product) overrides(k option.Key) bool {
 	if p.Subject.Options().Given(k) {
 		return true
 	}

@@ -51,26 +51,20 @@ func (r Result) Document() render.Document {
 // step is a command with the options that make it a part.
 type step struct {
 	name, command string
-	options       []string
+	options       []option.Var
 }
 
 // steps gives each command those of the user's options that are meant for it. Nothing is timed, so a
 // busy host does not make the script's run INVALID.
 func steps(user option.Set) []step {
-	without := func(keys ...option.Key) (options []string) {
-		for _, k := range keys {
-			options = append(options, k.Is(""))
-		}
-		return options
-	}
-	script := append(without(option.SearchOptions...), option.FAULTS.Is(""), option.UNTIMED.Is(1), option.REPEATS.Is(cmp.Or(user.Text(option.REPEATS), "1")))
-	search := append(without(option.REPEATS), option.FAULTS.Is("random"))
+	script := append(option.Clear(option.SearchOptions...), option.FAULTS.Cleared(), option.UNTIMED.To(true), option.REPEATS.TextKey.To(cmp.Or(user.Text(option.REPEATS), "1")))
+	search := append(option.Clear(option.REPEATS), option.FAULTS.To("random"))
 	if !user.On(option.QUICK) && !slices.ContainsFunc([]option.Key{option.TIME_LIMIT, option.ROUNDS, option.FAULT_LIMIT}, user.Has) {
-		search = append(search, option.FAULT_LIMIT.Is(searchFaults))
+		search = append(search, option.FAULT_LIMIT.To(searchFaults))
 	}
 	return []step{
-		{"fault script", "faults", append(script, option.NAME.Is(cmp.Or(user.Text(option.NAME), "safety")))},
-		{"power failures", "power", without(option.FAULTS, option.REPEATS, option.RATE, option.DURABLE, option.UNTIMED)},
+		{"fault script", "faults", append(script, option.NAME.To(cmp.Or(user.Text(option.NAME), "safety")))},
+		{"power failures", "power", option.Clear(option.FAULTS, option.REPEATS, option.RATE, option.DURABLE, option.UNTIMED)},
 		{"random search", "faults", search},
 	}
 }
@@ -105,7 +99,7 @@ func Run(ctx context.Context, products []*rig.Product, streams rig.Streams, stat
 }
 
 func (s step) run(ctx context.Context, product *rig.Product, streams rig.Streams) error {
-	p, err := product.With(append(s.options, option.FORMAT.Is(""))...)
+	p, err := product.With(option.Strings(append(s.options, option.FORMAT.Cleared()))...)
 	if err != nil {
 		return err
 	}

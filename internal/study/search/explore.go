@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
@@ -118,7 +119,7 @@ func (s *Search) conclude(a attempt, log io.Writer) error {
 	outcome, err := s.count(a)
 	line := fmt.Sprintf("round %d, %v: %s: %s\n", a.Number, s.elapsed(), a.describe(), outcome)
 	s.printf("%s", line)
-	_, logErr := fmt.Fprintf(log, "# %s%s\n", line, s.Runner.Command(a.Round, "REPEATS=1", "FAIL_ON=all"))
+	_, logErr := fmt.Fprintf(log, "# %s%s\n", line, s.Runner.Command(a.Round, option.REPEATS.To(1), option.FAIL_ON.To("all")))
 	err = errors.Join(err, logErr, s.saveFindings(a), remove(a.dir))
 	if s.barren++; s.result.Covered.faults() > before {
 		s.barren = 0

@@ -63,9 +63,9 @@ type report struct {
 
 // describe writes a finding's README, command and scripts.
 func (s *Search) describe(f *Finding) error {
-	options := []string{"REPEATS=10", "FAIL_ON=" + f.name()}
+	options := []option.Var{option.REPEATS.To(10), option.FAIL_ON.To(f.name())}
 	if f.release != "" {
-		options = append(options, option.SERVER_VERSION.Is(f.release))
+		options = append(options, option.SERVER_VERSION.To(f.release))
 	}
 	a := f.reduced
 	f.Script, f.Command = a.Script.String(), s.Runner.Command(a.Round, options...)

@@ -1,7 +1,6 @@
 package search
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -41,8 +40,7 @@ func (s Space) reduce(best Round, proceed func() bool, fails func(Round) bool) R
 }
 
 func (r Round) resized(nodes int) Round {
-	r.Options = slices.Clone(r.Options)
-	r.Options[slices.Index(r.Options, fmt.Sprint("CLUSTER=", r.nodes))] = fmt.Sprint("CLUSTER=", nodes)
+	r.Servers.Nodes.Set(nodes)
 	r.nodes = nodes
 	return r
 }

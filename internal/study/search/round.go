@@ -1,25 +1,25 @@
 package search
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"raftrig/internal/fault"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/results"
 	"raftrig/internal/workload"
+	"raftrig/loadgen"
 	"raftrig/record"
 )
 
 // Round is one run on a fresh cluster.
 type Round struct {
 	Number int
-	// Options are those that the search has chosen, as NAME=value.
-	Options []string
-	Script  fault.Script
+	// Run is what the search has chosen, apart from the Script.
+	spec.Run
+	Script fault.Script
 
 	nodes, hosts int
 }
@@ -104,20 +104,19 @@ type draft struct {
 	compacts bool // compactions accompany its faults
 }
 
-func (d *draft) set(k option.Key, value any) {
+// set gives an option's field a value, if the option varies.
+func set[T any](d *draft, k option.Key, field *spec.Value[T], value T) {
 	if d.varies(k) {
-		d.Options = append(d.Options, k.Is(value))
+		field.Set(value)
 	}
 }
 
-// vary deals an option's value, or returns fixed if the option does not vary.
-func vary[T any](d *draft, k option.Key, fixed T, cards ...T) T {
-	if !d.varies(k) {
-		return fixed
+// vary deals the value of an option's field, or returns fixed if the option does not vary.
+func vary[T any](d *draft, k option.Key, field *spec.Value[T], fixed T, cards ...T) T {
+	if d.varies(k) {
+		field.Set(deal(d.dice, k.String()+string(d.style), cards...))
 	}
-	value := deal(d.dice, k.String()+string(d.style), cards...)
-	d.set(k, value)
-	return value
+	return field.Or(fixed)
 }
 
 // none is a card that enables nothing.
@@ -194,16 +193,14 @@ func (d *draft) chooseCluster() {
 			sizes[i] -= 2
 		}
 	}
-	d.nodes = vary(d, option.CLUSTER, d.Nodes, sizes...)
+	d.nodes = vary(d, option.CLUSTER, &d.Servers.Nodes, d.Nodes, sizes...)
 
-	durabilities := []string{record.Written, record.Written, record.Synced}
+	durabilities := []spec.Durability{record.Written, record.Written, record.Synced}
 	if slices.ContainsFunc(d.kinds, needsSync) {
-		durabilities = []string{record.Synced}
+		durabilities = []spec.Durability{record.Synced}
 	}
-	durable := vary(d, option.DURABLE, d.Durable, durabilities...)
-	if durable == record.Synced { // local disks are in memory
-		d.Options = append(d.Options, "FLAGS="+strings.TrimSpace("-min-sync 0 "+d.Flags))
-	}
+	durable := string(vary(d, option.DURABLE, &d.Servers.Durable, spec.Durability(d.Durable), durabilities...))
+	d.Load.InstantSyncs = durable == record.Synced // local disks are in memory
 	d.restarts = d.style != minority && d.style != handover && slices.Contains(d.Kinds, fault.Kill) && d.excludes(fault.Kill, d.nodes, durable) == ""
 	corrupts := slices.Contains(d.kinds, fault.Corrupt) // the corrupted node must remain a minority
 	d.kinds = slices.DeleteFunc(d.kinds, func(k fault.Kind) bool {
@@ -217,7 +214,7 @@ func (d *draft) chooseCluster() {
 	} else if d.style == handover || d.style == changing { // they have many elections
 		timeouts = []time.Duration{500 * time.Millisecond, 500 * time.Millisecond, time.Second}
 	}
-	d.election = vary(d, option.ELECTION_TIMEOUT, d.Election, timeouts...)
+	d.election = vary(d, option.ELECTION_TIMEOUT, &d.Servers.ElectionTimeout, d.Election, timeouts...)
 }
 
 // noSnapshots is more entries than a round writes.
@@ -227,9 +224,9 @@ const noSnapshots = 1_000_000
 const peakBytes = 8 << 20
 
 // keysOfAllGroups gives every Raft group a few keys, or at least one of many.
-func (d *draft) keysOfAllGroups(keys int) int {
+func (d *draft) keysOfAllGroups(keys int) int64 {
 	const few = 10
-	return max(keys, min(keys, few)*d.Groups)
+	return int64(max(keys, min(keys, few)*d.Groups))
 }
 
 func (d *draft) chooseLoad() {
@@ -238,52 +235,57 @@ func (d *draft) chooseLoad() {
 		d.peak = deal(d.dice, "peak", peaks...)
 	}
 	// Few keys make stale reads visible, and many keep a lost write from being overwritten.
-	keys, sizes, snapshots := []int{3, 10, 1000}, []int{64, 64, 512, 4096}, []int{50, 300, 1500, noSnapshots}
+	keys, sizes, snapshots := []int{3, 10, 1000}, []int64{64, 64, 512, 4096}, []int{50, 300, 1500, noSnapshots}
 	switch {
 	case d.style == deposing:
 		keys = keys[:2]
 	case d.style == failover: // a snapshot would hide what the log has kept
 		snapshots = []int{50, noSnapshots, noSnapshots}
 	case d.peak > 0:
-		keys, sizes, snapshots = []int{1000, 10_000}, []int{64, 512}, []int{2000, 20_000, noSnapshots}
-		d.set(option.MAX_INFLIGHT, 1000)
+		keys, sizes, snapshots = []int{1000, 10_000}, []int64{64, 512}, []int{2000, 20_000, noSnapshots}
+		set(d, option.MAX_INFLIGHT, &d.Load.MaxInflight, 1000)
 	}
-	rates, workloads := []int{100, 200, 200, 500}, []bool{false, true}
+	rates, workloads := []int64{100, 200, 200, 500}, []bool{false, true}
 	switch d.style {
 	case changing: // these rounds mostly wait, so their load is light
-		rates, workloads = []int{50, 100}, []bool{false, false, false, true}
+		rates, workloads = []int64{50, 100}, []bool{false, false, false, true}
 	case outage: // leases are among the timers that it outlasts
 		workloads = []bool{true}
 	}
-	vary(d, option.RATE, 0, rates...)
+	vary(d, option.RATE, &d.Load.Rate, 0, rates...)
 	if d.varies(option.MAX_INFLIGHT) { // it must hold a burst
-		vary(d, option.BURST, 0, 1, 5, 10, 10)
+		vary(d, option.BURST, &d.Load.Burst, 0, 1, 5, 10, 10)
 	}
-	if vary(d, option.SNAPSHOT_EVERY, 0, snapshots...) != noSnapshots && d.style != failover && d.style != changing {
+	if vary(d, option.SNAPSHOT_EVERY, &d.Servers.SnapshotEvery, 0, snapshots...) != noSnapshots && d.style != failover && d.style != changing {
 		d.restarts = d.restarts && deal(d.dice, "restart", true, false, false)
 	}
 	watched := d.Watches
 	if d.peak == 0 && d.style != deposing && d.varies(option.WORKLOAD) && deal(d.dice, "workload"+string(d.style), workloads...) {
-		d.set(option.WORKLOAD, workload.Kubernetes)
+		set(d, option.WORKLOAD, &d.Load.Workload, workload.Kubernetes)
 		watched = true
 	}
 	if watched { // it has its own reads, and preloads its keys
 		keys = []int{20, 200}
 	} else if d.peak > 0 {
-		vary(d, option.READS, 0, 0, 0.1)
+		vary(d, option.READS, &d.Load.Reads, 0, 0, 0.1)
 	} else {
-		vary(d, option.READS, 0, 0.1, 0.5, 0.5, 0.8)
-		vary(d, option.READ_FROM, "", "leader", "leader", "all")
+		vary(d, option.READS, &d.Load.Reads, 0, 0.1, 0.5, 0.5, 0.8)
+		vary(d, option.READ_FROM, &d.Load.ReadFrom, loadgen.FromLeader, loadgen.FromLeader, loadgen.FromLeader, loadgen.FromAll)
 	}
 	d.compacts = watched && d.style != minority && slices.Contains(d.Kinds, fault.Compact) && deal(d.dice, "compact", true, true, false)
-	vary(d, option.KEYS, 0, results.Map(keys, d.keysOfAllGroups)...)
-	size := vary(d, option.SIZE, d.ValueBytes, sizes...)
-	if d.peak = min(d.peak, peakBytes/max(1, size)); d.peak <= 500 {
+	vary(d, option.KEYS, &d.Load.Keys, 0, results.Map(keys, d.keysOfAllGroups)...)
+	size := vary(d, option.SIZE, &d.Load.Size, int64(d.ValueBytes), sizes...)
+	if d.peak = min(d.peak, peakBytes/max(1, int(size))); d.peak <= 500 {
 		d.peak = 0
 	}
 	// Nothing is timed, so a round needs no warm-up and no spinning core.
-	for _, v := range option.ParseVars([]string{"UNTIMED=1", "WARMUP=0s", "WARM_JIT=0", "MEASURE=1s", "DRAIN_TIMEOUT=1s", "LEADER=0", "PACE=park", "IDLE=kernel"}) {
-		d.set(option.Named(v.Name), v.Value)
-	}
-	d.Options = append(d.Options, fmt.Sprint("SEED=", 1+d.IntN(1e6)))
+	set(d, option.UNTIMED, &d.Load.Untimed, true)
+	set(d, option.WARMUP, &d.Load.Warmup, 0)
+	set(d, option.WARM_JIT, &d.Load.WarmJIT, false)
+	set(d, option.MEASURE, &d.Load.Measure, time.Second)
+	set(d, option.DRAIN_TIMEOUT, &d.Load.DrainTimeout, time.Second)
+	set(d, option.LEADER, &d.Load.Leader, 0)
+	set(d, option.PACE, &d.Load.Pace, loadgen.Park)
+	set(d, option.IDLE, &d.Load.Idle, spec.KernelIdle)
+	d.Load.Seed.Set(uint64(1 + d.IntN(1e6)))
 }

@@ -33,7 +33,7 @@ func generate(t *testing.T, space Space, seed uint64, n int) (rounds []Round) {
 }
 
 func (r Round) option(name, otherwise string) string {
-	for _, o := range r.Options {
+	for _, o := range r.Options() {
 		if value, ok := strings.CutPrefix(o, name+"="); ok {
 			return value
 		}
@@ -63,7 +63,7 @@ func TestRoundsAreValidAndKeepPromises(t *testing.T) {
 		}
 		for _, r := range generate(t, space, uint64(len(name)), n) {
 			if err := checkRound(space, r); err != nil {
-				t.Errorf("%s: %v\n%v\n%v", name, err, r.Options, r.Script)
+				t.Errorf("%s: %v\n%v\n%v", name, err, r.Options(), r.Script)
 			}
 		}
 	}
@@ -71,7 +71,7 @@ func TestRoundsAreValidAndKeepPromises(t *testing.T) {
 
 func checkRound(space Space, r Round) error {
 	args := []string{"MODE=open", "RATE=500", "FAULTS=" + r.Script.String()}
-	for _, o := range r.Options {
+	for _, o := range r.Options() {
 		name, _, _ := strings.Cut(o, "=")
 		if !space.varies(option.Named(name)) && name != "SEED" && name != "FLAGS" {
 			return fmt.Errorf("%s overrides the user's option", o)
@@ -127,7 +127,7 @@ func TestShortSearchCoversMainDimensions(t *testing.T) {
 	for seed := range uint64(5) {
 		var text string
 		for _, r := range generate(t, wholeSpace(), seed, 45) {
-			text += fmt.Sprintln(r.Options, r.Script)
+			text += fmt.Sprintln(r.Options(), r.Script)
 		}
 		for _, kind := range defaultKinds {
 			if !strings.Contains(text, "s "+string(kind)+" ") && !strings.Contains(text, "s "+string(kind)+";") {

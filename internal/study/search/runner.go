@@ -20,6 +20,8 @@ type Commands struct {
 	study.Executor
 	// Product is its name, or its folder if it is not built in.
 	Product string
+	// User has the user's options from all sources.
+	User option.Set
 	// Given are the user's options that a command needs in order to repeat a round.
 	Given []string
 }
@@ -31,14 +33,13 @@ const roundLimit = 10 * time.Minute
 func (c Commands) Run(ctx context.Context, r Round, dir string) (*record.Run, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.Script.Longest(0, 0)+roundLimit)
 	defer cancel()
-	options := slices.Concat(r.Options, []string{"FAULTS=" + r.Script.String(), "REPEATS=1", "NAME=round", "OUT=" + dir, "FORMAT=",
-		"QUICK=0",
-		"FAIL_ON=all",     // which gives even a single node a private fleet
-		"TMPDIR=/dev/shm", // that fleet's own, so that rounds share no temporary file
+	r.Load.Faults.Set(r.Script)
+	r.Load.Out.Set(dir)
+	options := slices.Concat(r.Vars(c.User), option.Clear(option.SearchOptions...), []option.Var{
+		option.REPEATS.To(1), option.NAME.To("round"), option.FORMAT.Cleared(), option.QUICK.To(false),
+		option.FAIL_ON.To("all"),              // which gives even a single node a private fleet
+		option.Named("TMPDIR").To("/dev/shm"), // that fleet's own, so that rounds share no temporary file
 	})
-	for _, k := range option.SearchOptions {
-		options = append(options, k.Is(""))
-	}
 	err := c.Make(ctx, "faults", options...) // it also fails if the run is only INVALID
 	files, _ := os.ReadDir(dir)
 	for _, f := range files {

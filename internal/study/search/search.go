@@ -14,6 +14,7 @@ import (
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/fault"
+	"raftrig/internal/option"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/results"
 	"raftrig/internal/results/check"
@@ -30,7 +31,7 @@ type Runner interface {
 	// Calls overlap as far as the Capacity allows.
 	Run(ctx context.Context, r Round, dir string) (*record.Run, error)
 	// Command returns the shell command for a round with further options.
-	Command(r Round, options ...string) string
+	Command(r Round, options ...option.Var) string
 }
 
 // Limits end a search. Zero is no limit, and a round that has begun is finished.

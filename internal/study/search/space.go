@@ -75,8 +75,6 @@ type Space struct {
 	ValueBytes int
 	// Watches means that the user has selected the Kubernetes workload.
 	Watches bool
-	// Flags are the user's FLAGS.
-	Flags string
 }
 
 func (s Space) varies(k option.Key) bool { return slices.Contains(s.Varies, k.String()) }

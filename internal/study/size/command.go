@@ -13,6 +13,7 @@ import (
 
 	"raftrig/internal/analysis/sizing"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/report/sizes"
 	"raftrig/internal/results"
@@ -47,7 +48,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	y := &strategy{command: c, window: c.Window(study.Default(c, fullWindow, quickWindow)), series: map[*study.Subject]*sizing.Series{}}
 	slo := study.Read(c, option.SLO, parseSLO, nil)
 	if !c.Options.Has(option.DURABLE) { // the products' own default, a log in memory, would size no disk
-		c.Knobs = append(c.Knobs, option.DURABLE.Is(record.Synced))
+		c.Fix(spec.Run{Servers: spec.Servers{Durable: spec.Is[spec.Durability](record.Synced)}})
 	}
 	var err error
 	if _, y.subjects, err = c.Subjects(ctx); err != nil {

@@ -10,6 +10,7 @@ import (
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/analysis/sizing"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/report/scaling"
 	"raftrig/internal/study"
 	"raftrig/loadgen"
@@ -46,7 +47,7 @@ func (y *strategy) Next(s *study.Subject) (study.Job, bool) {
 	}
 	job := study.Job{Kind: kind(step), Down: y.series[s].Stopped(step), Name: string(step.Part), Progress: y.name(s, step) + " "}
 	if y.question.Groups > 1 {
-		job.Servers = []string{option.RAFT_GROUPS.Is(step.Groups)}
+		job.Servers.Groups.Set(step.Groups)
 	}
 	// A failure shows a limit, unless no load has run yet: the options or the product are then at fault.
 	job.Optional = step.Part == sizing.Idle && step.Load == y.question.Load && step.Groups > 1 || slices.ContainsFunc(s.Results, isLoaded)
@@ -54,31 +55,39 @@ func (y *strategy) Next(s *study.Subject) (study.Job, bool) {
 		job.Load = idleLoad()
 	}
 	if y.question.Groups > 1 {
-		job.Load = append(job.Load, option.ACTIVE_GROUPS.Is(step.Active))
+		job.Load.ActiveGroups.Set(step.Active)
 	}
-	job.Load = append(job.Load, option.WARMUP.Is(y.warmup(step)), option.MEASURE.Is(y.windowOf(s, step)))
+	job.Load.Warmup.Set(y.warmup(step))
+	job.Load.Measure.Set(y.windowOf(s, step))
 	return job, true
 }
 
 // idleLoad only shows that the cluster serves. Random arrivals or bursts could leave its window without a request.
-func idleLoad() []string {
-	return append(study.OpenLoop(1), option.ARRIVAL.Is(loadgen.Uniform), option.BURST.Is(1), option.SLO.Is(""), option.PRELOAD.Is(0), option.HISTORY.Is(0))
+func idleLoad() spec.Load {
+	load := spec.OpenLoop(1)
+	load.Arrival.Set(loadgen.Uniform)
+	load.Burst.Set(1)
+	load.SLO.Clear()
+	load.Preload.Set(false)
+	load.History.Set(loadgen.NoHistory)
+	return load
 }
 
 func isLoaded(r study.Result) bool { return !strings.HasSuffix(r.Kind, string(sizing.Idle)) }
 
 // load has random arrivals and the whole state, as a service has, unless the user has selected otherwise.
-func (y *strategy) load(s *study.Subject, step sizing.Step) []string {
-	o, load := s.Options(), append(study.OpenLoop(step.Rate), option.SLO.Is(y.question.SLO))
+func (y *strategy) load(s *study.Subject, step sizing.Step) spec.Load {
+	o, load := s.Options(), spec.OpenLoop(step.Rate)
+	load.SLO.Set(y.question.SLO)
 	if study.Workload(o) == "" && !o.Has(option.PRELOAD) && (s.Library() || s.Reads() > 0) {
-		load = append(load, option.PRELOAD.Is(1))
+		load.Preload.Set(true)
 	}
 	if !o.Has(option.ARRIVAL) {
-		load = append(load, option.ARRIVAL.Is(loadgen.Poisson))
+		load.Arrival.Set(loadgen.Poisson)
 	}
 	if step.Load != y.question.Load && len(s.Results) > 0 { // a group keeps its part of the state
 		keys := cmp.Or(int64(o.Int(option.KEYS)), loadgen.FitKeys(s.Results[0].Run.Knobs.MeanSize()))
-		load = append(load, option.KEYS.Is(max(int64(step.Groups), int64(float64(keys)*step.ShareOf(y.question.Load)))))
+		load.Keys.Set(max(int64(step.Groups), int64(float64(keys)*step.ShareOf(y.question.Load))))
 	}
 	return load
 }

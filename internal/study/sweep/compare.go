@@ -16,6 +16,7 @@ import (
 	"raftrig/internal/system/exit"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/plural"
+	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -90,12 +91,12 @@ func (y *comparison) Next(s *study.Subject) (study.Job, bool) {
 	}
 	job := y.slots[i].Job(s, len(y.slots))
 	job.Order = []int{i, (i + slices.Index(y.subjects, s)) % len(y.subjects)} // the products take turns to go first
-	job.Load = append(job.Load, option.MEASURE.Is(y.window))
+	job.Load.Measure.Set(y.window)
 	if !y.command.Options.Has(option.WARMUP) {
-		job.Load = append(job.Load, option.WARMUP.Is(leastWarmup))
+		job.Load.Warmup.Set(leastWarmup)
 	}
 	if !s.Options().Has(option.ARRIVAL) { // uniform arrivals could lock phase with a product's batches
-		job.Load = append(job.Load, option.ARRIVAL.Is("poisson"))
+		job.Load.Arrival.Set(loadgen.Poisson)
 	}
 	return job, true
 }

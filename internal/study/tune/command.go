@@ -38,7 +38,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	y.Path = filepath.Join(s.Engine.Out, c.Name())
 	s.Engine.Out = y.Path + tuning.RunsSuffix
 	anyDurability := *s.Engine
-	anyDurability.Started = []string{option.DURABLE.Is("")}
+	anyDurability.Started.Durable.Clear()
 	p, err := y.Plan(ctx, s, anyDurability.Durabilities(ctx))
 	if err != nil {
 		return nil, err

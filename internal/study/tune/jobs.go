@@ -8,10 +8,13 @@ import (
 	"time"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/fault"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/study"
 	"raftrig/internal/study/race"
 	"raftrig/internal/system/exit"
+	"raftrig/loadgen"
 	"raftrig/record"
 )
 
@@ -120,29 +123,58 @@ func (y *Strategy) job(s step) study.Job {
 	if job.Optional = s.phase == racing && s.candidate != y.start(); !job.Optional {
 		job.Name = y.stage(s) + ": " + y.label(s.candidate)
 	}
-	servers, load := y.options(s.candidate)
-	// What describes the user's load does not suit another.
-	other := []string{"THREADS=", "BURST=", "MAX_INFLIGHT=", "SLO="}
-	if y.goal.isFailover() {
-		other = append(other, "FAULTS=")
-	}
+	servers, tried := y.options(s.candidate)
+	job.Servers.Settings = option.ParseVars(servers)
 	switch s.phase {
 	case racing, confirming:
-		if job.Check = y.check; y.goal.isFailover() {
+		job.Load, job.Check = withTried(spec.Load{}, tried), y.check
+		if y.goal.isFailover() {
 			w.Length = y.subject.Options().Duration(option.MEASURE, crashWindow)
 		}
 	case light:
-		job.Load = slices.Concat(other, study.OpenLoop(y.lightRate()), []string{"ARRIVAL=poisson"})
+		job.Load = withTried(y.otherLoad(y.lightRate()), tried)
+		job.Load.Arrival.Set(loadgen.Poisson)
 	case crashing:
-		// A tried MAX_INFLIGHT could not hold the requests of an outage.
-		job.Load, load, w.Length = slices.Concat(other, study.OpenLoop(cmp.Or(y.crashRate, min(crashRate, 5*y.lightRate())))), nil, crashWindow
-		job.Script = func(nodes int) string { return study.LeaderCrash(y.subject, nodes) }
+		// It omits the tried load, because such a MAX_INFLIGHT could not hold the requests of an outage.
+		job.Load, w.Length = y.otherLoad(cmp.Or(y.crashRate, min(crashRate, 5*y.lightRate()))), crashWindow
+		job.Script = func(nodes int) fault.Script { return study.LeaderCrash(y.subject, nodes) }
 		if y.trials[0].Cluster.Durable == record.Memory && y.onDisk != "" { // a node requires its log to return
-			servers = append(servers, option.DURABLE.Is(y.onDisk))
+			job.Servers.Durable.Set(spec.Durability(y.onDisk))
 		}
 	}
-	job.Servers, job.Load = servers, slices.Concat(job.Load, load, []string{option.WARMUP.Is(w.Warmup), option.MEASURE.Is(w.Length)})
+	job.Load.Warmup.Set(w.Warmup)
+	job.Load.Measure.Set(w.Length)
 	return job
+}
+
+// otherLoad returns an open loop without the options that describe the user's load, which do not suit another.
+func (y *Strategy) otherLoad(rate int64) spec.Load {
+	load := spec.OpenLoop(rate)
+	load.Threads.Clear()
+	load.Burst.Clear()
+	load.MaxInflight.Clear()
+	load.SLO.Clear()
+	if y.goal.isFailover() {
+		load.Faults.Clear()
+	}
+	return load
+}
+
+// withTried returns the load with a candidate's values from TRY, which tunable.Parse has validated.
+func withTried(load spec.Load, options []string) spec.Load {
+	tried := option.Set{}.With(options...)
+	setTried(&load.Burst, tried, option.BURST)
+	setTried(&load.MaxInflight, tried, option.MAX_INFLIGHT)
+	setTried(&load.Conns, tried, option.CONNS)
+	return load
+}
+
+func setTried[T int | int64](v *spec.Value[T], tried option.Set, k option.NumberKey) {
+	if tried.Has(k) {
+		v.Set(T(tried.Int(k)))
+	} else if tried.Given(k) {
+		v.Clear()
+	}
 }
 
 // check fails a run that cannot be ranked. Cold JVMs differ by how soon they compile, which says little
