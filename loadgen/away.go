@@ -1,10 +1,6 @@
 package loadgen
 
-import (
-	"time"
-
-	"raftrig/record"
-)
+import "raftrig/record"
 
 // awayAfter is how late a lane may look again before it counts as away: stopped, or
 // without a core for longer than its neighbours on a full host keep it waiting.
@@ -16,29 +12,6 @@ type absence struct {
 	// held counts the requests that were outstanding, and whose replies have waited;
 	// due those of open mode that were to be sent.
 	held, due int64
-}
-
-// back notes that the lane has been away until now.
-func (l *lane) back(now int64) {
-	from := max(l.lookBy-awayAfter, l.from)
-	took := min(now, l.to) - from
-	if took <= 0 {
-		return
-	}
-	a := &l.rec.away
-	a.total += took
-	a.longest = max(a.longest, took)
-	if e := l.endings; e != nil {
-		if len(e.aways) == cap(e.aways) { // rather too long than left out
-			e.aways[len(e.aways)-1].To = time.Duration(now - l.origin)
-		} else {
-			e.aways = append(e.aways, Away{l.number, time.Duration(from - l.origin), time.Duration(now - l.origin)})
-		}
-	}
-	a.held += int64(max(l.held, l.inflight()))
-	if l.cfg.Mode == Open {
-		a.due += int64(scheduled(l.rates, from-l.origin, from+took-l.origin) / float64(l.cfg.Lanes))
-	}
 }
 
 // markClient marks the percentiles that are the client's as much as the system's:

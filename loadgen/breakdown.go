@@ -1,8 +1,6 @@
 package loadgen
 
 import (
-	"slices"
-
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"raftrig/internal/workload"
@@ -77,11 +75,6 @@ func (b *breakdown) addTo(h Histograms) {
 	for _, part := range b.bySize {
 		h.Latency.Merge(part)
 	}
-}
-
-// sizeIndex returns the position of a write's size in the mix.
-func (l *lane) sizeIndex(number uint64) int {
-	return slices.Index(l.sizes, pickSize(l.cfg.Sizes, number))
 }
 
 // describe adds the distributions to a run that has those of its kinds. Unacknowledged

@@ -128,14 +128,14 @@ func TestDroppedWritesAreDividedAmongSizes(t *testing.T) {
 
 func TestBreakdownDoesNotAllocate(t *testing.T) {
 	cfg, c := unevenConfig(t), new(uneven)
-	l := newLane(cfg, 0, c, newHalt(nil))
-	l.client, c.w = c, Wiring{Sizes: cfg.Sizes, Complete: l.completed}
+	l := newTestLane(cfg, c, c)
+	c.w = Wiring{Sizes: cfg.Sizes, Complete: l.complete}
 	n := testing.AllocsPerRun(10, func() {
 		for range 1000 {
-			l.issue(0, 0)
+			l.schedule.(*openSchedule).offerBurst(0, 0)
 		}
 	})
-	if b := l.rec.cur.breakdown; n != 0 || b.byNode[2].TotalCount() == 0 || b.bySize[1].TotalCount() == 0 {
+	if b := l.meter.rec.cur.breakdown; n != 0 || b.byNode[2].TotalCount() == 0 || b.bySize[1].TotalCount() == 0 {
 		t.Errorf("%v allocations, or nothing was recorded", n)
 	}
 }

@@ -1,29 +1,43 @@
-// Package loadgen is the rig: it loads a system in open or closed loop and
-// says how far the result can be trusted. It knows no product.
+// Package loadgen generates load in an open or a closed loop, measures it, and reports how far
+// the result can be trusted. It knows no product.
 //
-// A [Rig] runs a [Config] against clients that a product makes. Its work is
-// done by lanes. A lane is one goroutine on a thread of its own, with one
-// [Client], its share of the schedule and of the slots, and a recorder; there
-// is no lock, channel or allocation on the path of a request.
+// A [Rig] runs a [Config] against the clients that a product provides. The load is shared among
+// lanes. A lane is one goroutine on a thread of its own, with one [Client], and has no lock,
+// channel or allocation on the path of a request.
 //
-// In open mode the schedule decides when the next burst goes out: instants are
-// computed from one origin, and nothing that comes back can move them. A
-// request is charged from its instant, not from the moment at which the rig
-// came round to sending it. A lane that is late sends all that is due, reads
-// replies between the bursts, and records by how much it was late; what the
-// in-flight cap or a missing leader keeps it from sending is dropped and
-// counted. In closed mode a reply decides, and a request is charged from its
-// send.
+// # Open and closed loop
 //
-// A run has a warm-up, a measured window and a drain. The scheduled instant
-// (closed mode: the send) decides which window a request belongs to, for the
-// histograms and for every counter, whenever its reply comes. What was offered
-// and not acknowledged ranks above all that was.
+// In an open loop, arrival times are computed from one origin, and no reply can move them. Latency
+// starts at the scheduled time, so there is no coordinated omission. A lane that falls behind sends
+// all that is due, and records the delay as schedule lag. A request that finds no free slot or no
+// leader is dropped by the rig, and counted.
 //
-// [Judge] holds a result against [Limits] and gives the verdict.
+// In a closed loop, each of a fixed number of threads sends its next request when the previous one
+// has ended. Latency starts at the send, and includes the time blocked by back-pressure.
 //
-// README.md lists the packages around the engine.
+// # The measured window
 //
-// A large MAX_INFLIGHT and DRAIN_TIMEOUT let a system acknowledge every request eventually, so the
-// verdict also judges an open loop by its queue; trend.go has the two tests.
+// A run has a warm-up, a measured window and a drain. A request is measured if it was scheduled
+// (in a closed loop, sent) within the window, whenever its reply comes. Percentiles rank a request
+// that was offered and not acknowledged above all that were.
+//
+// # The parts of a lane
+//
+// Start reading at lane.go, which is the loop over these parts:
+//
+//	schedule_open.go    sends at the arrival times of arrivals.go, and drops what it cannot send
+//	schedule_closed.go  sends when a reply has come, and times back-pressure with backpressure.go
+//	pacer.go            spins or parks between sends; coalescer.go lets close arrivals share a write
+//	outstanding.go      holds the requests that have not ended, and the queue of unsent ones
+//	window.go           divides time into warm-up, measured window and drain
+//	sender.go           gives each request an operation, and hands it to the client
+//	meter.go            counts what became of each request, in the histograms of recorder.go
+//
+// # The verdict
+//
+// [Judge] checks a result against [Limits]. A large MAX_INFLIGHT and DRAIN_TIMEOUT let a system
+// acknowledge every request eventually, so it also judges an open loop by its queue; trend.go has
+// the two tests.
+//
+// README.md lists the packages around this one.
 package loadgen

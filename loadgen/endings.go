@@ -105,24 +105,29 @@ func (c Config) validateEndings() error {
 	return nil
 }
 
-// ended notes how requests that were due at one instant ended. Times are the clock's.
-func (l *lane) ended(kind Kind, n, due, at int64, ok bool) {
-	if l.endings == nil {
+// add keeps the ending of n requests, as far as there is room.
+func (e *endings) add(n int, ending Ending) {
+	for range min(n, cap(e.all)-len(e.all)) {
+		e.all = append(e.all, ending)
+	}
+}
+
+// addAway keeps a stall of the lane. Without room it extends the last one, so that none is left out.
+func (e *endings) addAway(lane int, from, to int64) {
+	if len(e.aways) == cap(e.aways) {
+		e.aways[len(e.aways)-1].To = time.Duration(to)
 		return
 	}
-	e := newEnding(kind, due-l.origin, at-l.origin, ok)
-	for ; n > 0 && len(l.endings.all) < cap(l.endings.all); n-- {
-		l.endings.all = append(l.endings.all, e)
-	}
+	e.aways = append(e.aways, Away{lane, time.Duration(from), time.Duration(to)})
 }
 
 // endingsOf all lanes, in the order in which requests ended.
 func endingsOf(lanes []*lane) (all []Ending, aways []Away) {
 	var parts [][]Ending
 	for _, l := range lanes {
-		if l.endings != nil {
-			parts, aways = append(parts, l.endings.all), append(aways, l.endings.aways...)
-			l.endings = nil
+		if l.meter.endings != nil {
+			parts, aways = append(parts, l.meter.endings.all), append(aways, l.meter.endings.aways...)
+			l.meter.endings = nil
 		}
 	}
 	all = slices.Concat(parts...)

@@ -62,14 +62,3 @@ func (t *errorTally) describe() []record.RequestError {
 	}
 	return slices.SortedStableFunc(slices.Values(masked.used()), func(a, b record.RequestError) int { return cmp.Compare(b.Count, a.Count) })
 }
-
-// countError counts a request that was not acknowledged, by the text that its client gave.
-func (l *lane) countError(c Completion) {
-	text := "no reason was given"
-	if l.closing && c.Outcome == Unknown {
-		text = "no reply by the end of the run"
-	}
-	at := float64(c.At-l.origin) / 1e9
-	l.rec.errors.add(record.RequestError{Text: cmp.Or(l.reason, text), Outcome: c.Outcome.String(), Count: 1, FirstS: at, LastS: at})
-	l.reason = ""
-}

@@ -72,10 +72,11 @@ func BenchmarkLane(b *testing.B) {
 				cfg.Sizes = mixOf(b, "64:90,4k:10")
 			}
 			clock := NewSystemClock()
-			l := newLane(cfg, 0, clock, newHalt(nil))
-			l.client = &null{w: Wiring{Clock: clock, Complete: l.completed}, done: make([]uint32, 0, 1000)}
+			client := &null{done: make([]uint32, 0, 1000)}
+			l := newTestLane(cfg, clock, client)
+			client.w = Wiring{Clock: clock, Complete: l.complete}
 			if x.name == "open/burst=1/ramp" {
-				l.endings = newEndings(Config{Endings: true, Rate: int64(min(b.N, maxEndings)), Measure: time.Second, Lanes: 1})
+				l.meter.endings = newEndings(Config{Endings: true, Rate: int64(min(b.N, maxEndings)), Measure: time.Second, Lanes: 1})
 			}
 			b.ReportAllocs()
 			cpu := threadCPU(b)
@@ -88,20 +89,18 @@ func BenchmarkLane(b *testing.B) {
 			if x.name == "open/burst=1/ramp" { // of the same mean rate
 				cfg.Rate, cfg.Change = MaxRate-1e6, &RateChange{RampTo: MaxRate + 1e6}
 			}
-			l.cfg.Measure = cfg.Measure
-			now := clock.Now()
-			l.origin, l.from, l.rollAt = now, now, now+second
-			l.to = l.origin + cfg.Measure.Nanoseconds()
+			l.window.length = cfg.Measure.Nanoseconds()
 			if x.mode == Open {
-				l.open(newSchedule(cfg, 0))
+				l.schedule = newOpenSchedule(cfg, 0, clock, l.window, l.requests, l.sender, l.meter, l.pacer.pacing)
 			} else {
-				l.client = &counted{null: null{w: Wiring{Clock: clock, Complete: l.completed}, done: make([]uint32, 0, 1000)}, left: b.N, halt: l.halt}
-				l.closed()
+				l.sender.connect(&counted{null: *client, left: b.N, halt: l.halt}, ClientCapabilities{})
 			}
+			l.start(clock.Now())
+			l.generate()
 			b.StopTimer()
 			cpu(b)
 			// To the burst, or to the chain.
-			if n := l.rec.windows[measure].Offered; n < int64(b.N)-1 || n > int64(b.N)+100 {
+			if n := l.meter.rec.windows[measure].Offered; n < int64(b.N)-1 || n > int64(b.N)+100 {
 				b.Fatalf("%d requests in %d iterations", n, b.N)
 			}
 		})
@@ -129,7 +128,7 @@ func BenchmarkFloor(b *testing.B) {
 	cfg := Config{Mode: Open, Rate: MaxRate, Burst: 1, MaxInflight: 1000, Lanes: 1, Measure: time.Second, DrainTimeout: time.Second}
 	rec := newRecorder(cfg)
 	clock := NewSystemClock()
-	s := newSchedule(cfg, 0)
+	s := newArrivals(cfg, 0)
 	cpu := threadCPU(b)
 	b.ResetTimer()
 	for range b.N {

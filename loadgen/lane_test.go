@@ -5,6 +5,12 @@ import (
 	"time"
 )
 
+func newTestLane(cfg Config, clock Clock, client Client) *lane {
+	l := newLane(cfg, 0, clock, newHalt(nil), pacingOf(cfg))
+	l.sender.connect(client, ClientCapabilities{})
+	return l
+}
+
 // wire is a client on a host where each write takes 10 us of the lane's time, whatever is in
 // it, and where a request is answered after a while.
 type wire struct {
@@ -34,7 +40,7 @@ func (w *wire) Poll() (n int) {
 	for len(w.due) > 0 && w.due[0] <= w.now {
 		id, at := w.waiting[0], w.due[0]
 		w.waiting, w.due = w.waiting[1:], w.due[1:]
-		w.l.completed(id, Completion{Outcome: OK, At: at})
+		w.l.complete(id, Completion{Outcome: OK, At: at})
 		n++
 	}
 	return n
@@ -69,16 +75,16 @@ func TestRequestsGoTogether(t *testing.T) {
 			cfg := Config{Mode: Open, Pace: x.pace, Rate: x.rate, Burst: 1, Lanes: 1, MaxInflight: 10_000,
 				Warmup: time.Second, Measure: time.Second, DrainTimeout: time.Second, Keys: DefaultKeys}
 			w := &wire{takes: x.takes.Nanoseconds()}
-			l := newLane(cfg, 0, w, newHalt(nil))
-			l.client, w.l = w, l
+			l := newTestLane(cfg, w, w)
+			w.l = l
 			at := 0
-			l.onOpen = func() { at = w.writes }
+			l.hooks.windowOpened = func() { at = w.writes }
 			l.run(0)
-			if got := l.rec.windows[measure].OK; got != x.rate {
+			if got := l.meter.rec.windows[measure].OK; got != x.rate {
 				t.Errorf("%d of %d requests were answered", got, x.rate)
 			}
-			if n := int64(w.writes - at); n > x.writes+x.writes/100 || l.rec.lagMax > x.lag {
-				t.Errorf("%d writes a second, want %d at most; up to %d ns late, want %d", n, x.writes, l.rec.lagMax, x.lag)
+			if n := int64(w.writes - at); n > x.writes+x.writes/100 || l.meter.rec.lagMax > x.lag {
+				t.Errorf("%d writes a second, want %d at most; up to %d ns late, want %d", n, x.writes, l.meter.rec.lagMax, x.lag)
 			}
 		})
 	}
@@ -92,11 +98,11 @@ func TestALateLaneDoesNotWaitForMoreRequests(t *testing.T) {
 		cfg := Config{Mode: Open, Pace: Park, Rate: rate, Burst: 10, Lanes: 1, MaxInflight: 200_000,
 			Warmup: 200 * time.Millisecond, Measure: 2 * stall, DrainTimeout: time.Second, Keys: DefaultKeys}
 		w := &wire{takes: 10e6}
-		l := newLane(cfg, 0, w, newHalt(nil))
-		l.client, w.l = w, l
-		l.onOpen = func() { w.now += stall.Nanoseconds() }
+		l := newTestLane(cfg, w, w)
+		w.l = l
+		l.hooks.windowOpened = func() { w.now += stall.Nanoseconds() }
 		l.run(0)
-		if late := time.Duration(w.wrote - l.to); late > time.Millisecond {
+		if late := time.Duration(w.wrote - l.window.to); late > time.Millisecond {
 			t.Errorf("at %d/s, the last request was still %v of virtual time late", rate, late)
 		}
 	}
@@ -119,7 +125,7 @@ func (s *sharedCore) Poll() (n int) {
 	for ; len(s.due) > 0 && s.due[0] <= s.slept; n++ {
 		id := s.waiting[0]
 		s.waiting, s.due = s.waiting[1:], s.due[1:]
-		s.l.completed(id, Completion{Outcome: OK, At: s.now})
+		s.l.complete(id, Completion{Outcome: OK, At: s.now})
 	}
 	return n
 }
@@ -139,11 +145,11 @@ func TestALaneLetsAStarvedServerRun(t *testing.T) {
 	cfg := Config{Mode: Open, Pace: Park, Rate: 25_000, Burst: 1, Lanes: 1, MaxInflight: 50_000,
 		Measure: time.Second, DrainTimeout: time.Second, Keys: DefaultKeys}
 	s := &sharedCore{wire: wire{takes: 200e3}}
-	l := newLane(cfg, 0, s, newHalt(nil))
-	l.client, s.l = s, l
+	l := newTestLane(cfg, s, s)
+	s.l = l
 	l.run(0)
-	if slowest := time.Duration(l.rec.latencyMax); l.rec.windows[measure].OK != cfg.Rate || slowest > 5*time.Millisecond {
-		t.Errorf("%d requests were answered, the slowest after %v of virtual time", l.rec.windows[measure].OK, slowest)
+	if slowest := time.Duration(l.meter.rec.latencyMax); l.meter.rec.windows[measure].OK != cfg.Rate || slowest > 5*time.Millisecond {
+		t.Errorf("%d requests were answered, the slowest after %v of virtual time", l.meter.rec.windows[measure].OK, slowest)
 	}
 }
 
@@ -152,11 +158,11 @@ func TestSparseArrivalsAreNotGathered(t *testing.T) {
 	cfg := Config{Mode: Open, Pace: Park, Rate: 500, Arrival: Poisson, Seed: 1, Burst: 1, Lanes: 1, MaxInflight: 100,
 		Measure: 10 * time.Second, DrainTimeout: time.Second, Keys: DefaultKeys}
 	w := &wire{takes: 160e3}
-	l := newLane(cfg, 0, w, newHalt(nil))
-	l.client, w.l = w, l
-	l.onOpen = func() { l.take() }
+	l := newTestLane(cfg, w, w)
+	w.l = l
+	l.hooks.windowOpened = func() { l.requests.add(0, warmup) }
 	l.run(0)
-	if lag := time.Duration(l.rec.lagMax); lag > 30*time.Microsecond {
+	if lag := time.Duration(l.meter.rec.lagMax); lag > 30*time.Microsecond {
 		t.Errorf("a request was sent %v late", lag)
 	}
 }
@@ -180,13 +186,13 @@ func TestSendingABacklogIsNoStall(t *testing.T) {
 	for _, suspended := range []time.Duration{0, 21 * time.Millisecond} {
 		cfg := Config{Mode: Closed, Pace: Park, Threads: 1024, Lanes: 1, Measure: time.Second, DrainTimeout: time.Second, Keys: DefaultKeys}
 		b := &bulky{wire{takes: 200e6}, suspended}
-		l := newLane(cfg, 0, b, newHalt(nil))
-		l.client, b.l = b, l
+		l := newTestLane(cfg, b, b)
+		b.l = l
 		l.run(0)
-		if away := time.Duration(l.rec.away.total); away < suspended || away > suspended*5/4 {
+		if away := time.Duration(l.meter.rec.away.total); away < suspended || away > suspended*5/4 {
 			t.Errorf("suspended for %v, but away for %v", suspended, away)
 		}
-		if lag := time.Duration(l.rec.lagMax) - suspended; lag < 40*time.Millisecond || lag > 42*time.Millisecond {
+		if lag := time.Duration(l.meter.rec.lagMax) - suspended; lag < 40*time.Millisecond || lag > 42*time.Millisecond {
 			t.Errorf("the backlog of 41 ms took %v", lag)
 		}
 	}

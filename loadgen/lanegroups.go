@@ -10,19 +10,21 @@ const (
 	redraws = 64
 )
 
-// laneGroups keeps a Raft group that is stalled or has no leader from delaying a lane's other requests.
+// laneGroups tracks a lane's requests by Raft group, so that a group that is stalled or has no
+// leader does not delay the requests of the others.
 type laneGroups struct {
 	router GroupRouter // nil if the client cannot tell who leads
 	all    []laneGroup
-	// chains is how many of a closed loop's requests one group may hold. Otherwise all of them
+	// maxThreads is how many of a closed loop's requests one group may hold. Otherwise all of them
 	// would end up waiting for a stalled one. With twice its share, the groups of one node of three
 	// leave some to the others, provided that there are a few per group.
-	chains int
+	maxThreads int
+	tally      *groupTally
 }
 
 type laneGroup struct {
-	held  int   // outstanding requests
-	heard int64 // its last answer, or when it began to hold any
+	inFlight     int
+	waitingSince int64 // its last reply, or the first request after it had none in flight
 	// These count the measured window.
 	offered, unserved int64
 }
@@ -33,97 +35,83 @@ type groupTally struct {
 	worst, worstOffered, worstUnserved int64
 }
 
-func newLaneGroups(c Config, slots int) *laneGroups {
+func newLaneGroups(c Config, slots int, tally *groupTally) *laneGroups {
 	if c.Groups <= 1 {
 		return nil
 	}
 	fair := (slots + c.activeGroups() - 1) / c.activeGroups()
-	chains := (slots + fair + 1) / 2
+	maxThreads := (slots + fair + 1) / 2
 	if c.KeyDist == UniformKeys { // Zipf's first groups require more
-		chains = min(chains, 2*fair)
+		maxThreads = min(maxThreads, 2*fair)
 	}
-	return &laneGroups{all: make([]laneGroup, c.Groups), chains: chains}
+	return &laneGroups{all: make([]laneGroup, c.Groups), maxThreads: maxThreads, tally: tally}
 }
 
 func (g *laneGroups) of(key uint64) *laneGroup { return &g.all[GroupOf(key, len(g.all))] }
 
-func (g *laneGroups) led(key uint64) bool { return g.router == nil || g.router.LeaderFor(key) != 0 }
-
-// sent is called before the client gets a request, and refused if the client has not taken it.
-func (g *laneGroups) sent(key uint64, now int64) {
-	x := g.of(key)
-	if x.held++; x.held == 1 {
-		x.heard = now
-	}
+func (g *laneGroups) hasLeader(key uint64) bool {
+	return g.router == nil || g.router.LeaderFor(key) != 0
 }
 
-func (g *laneGroups) refused(key uint64) { g.of(key).held-- }
+func (g *laneGroups) stalled(key uint64, now int64) bool {
+	group := g.of(key)
+	return group.inFlight > 0 && now-group.waitingSince > overdueAfter
+}
 
-func (x *laneGroup) count(window uint8, served bool) {
-	if window == measure {
-		if x.offered++; !served {
-			x.unserved++
-		}
+// submitting is called before the client gets a request, and refused if it has not accepted it.
+func (g *laneGroups) submitting(key uint64, now int64) {
+	group := g.of(key)
+	if group.inFlight == 0 {
+		group.waitingSince = now
+	}
+	group.inFlight++
+}
+
+func (g *laneGroups) refused(key uint64) { g.of(key).inFlight-- }
+
+func (g *laneGroup) count(p phase, served bool) {
+	if p != measure {
+		return
+	}
+	g.offered++
+	if !served {
+		g.unserved++
 	}
 }
 
 // steer gives a closed loop's next operation a group that can take it, and reports whether there is one.
 // A group that is passed over for want of a leader has failed that request, or the verdict would miss it.
-func (l *lane) steer(window uint8) bool {
+func (g *laneGroups) steer(ops *operations, p phase) bool {
 	for range redraws {
-		key := l.ops.next.Key
-		if x := l.groups.of(key); !l.groups.led(key) {
-			x.count(window, false)
-		} else if x.held < l.groups.chains {
+		key := ops.next.Key
+		if group := g.of(key); !g.hasLeader(key) {
+			group.count(p, false)
+		} else if group.inFlight < g.maxThreads {
 			return true
 		}
-		l.ops.redraw()
+		ops.redraw()
 	}
 	return false
 }
 
-// shed drops an open loop's request if its group has no leader, or is overdue while half of the
-// slots are taken.
-func (l *lane) shed(id uint32, now int64) bool {
-	s, op := &l.slots[id], l.ops.next
-	x, count := l.groups.of(op.Key), &l.rec.windows[s.window]
-	switch {
-	case !l.groups.led(op.Key):
-		count.DroppedNoLeader++
-	case x.held > 0 && now-x.heard > overdueAfter && 2*l.free.len() < len(l.slots):
-		count.DroppedCap++
-	default:
-		return false
+// completed accounts for the end of a request, which counts for its group in phase p.
+func (g *laneGroups) completed(s *slot, p phase, outcome Outcome, at int64) {
+	index := GroupOf(uint64(s.key), len(g.all))
+	group := &g.all[index]
+	group.inFlight--
+	if outcome != Unknown {
+		group.waitingSince = at
 	}
-	l.rec.row.dropped++
-	x.count(s.window, false)
-	l.ended(op.Kind, 1, s.due, now, false)
-	l.release(id)
-	l.ops.redraw()
-	return true
-}
-
-// groupCompleted accounts for the end of a request.
-func (l *lane) groupCompleted(s *slot, c Completion) {
-	x := l.groups.of(uint64(s.key))
-	x.held--
-	if c.Outcome != Unknown {
-		x.heard = c.At
-	}
-	window := s.window
-	if l.cfg.Mode == Closed && c.Outcome != OK && c.At >= l.from {
-		window = measure // a group that has held its chains since the warm-up was offered nothing else
-	}
-	x.count(window, c.Outcome == OK)
-	if t, latency := &l.rec.groups, c.At-l.began(s); c.Outcome == OK && s.window == measure && latency > t.slowestLatency {
-		t.slowest, t.slowestLatency = int64(GroupOf(uint64(s.key), len(l.groups.all))), latency
+	group.count(p, outcome == OK)
+	if latency := at - s.start; outcome == OK && p == measure && latency > g.tally.slowestLatency {
+		g.tally.slowest, g.tally.slowestLatency = int64(index), latency
 	}
 }
 
 // findWorst completes the tally after the drain.
-func (g *laneGroups) findWorst(t *groupTally) {
-	for group, x := range g.all {
-		t.merge(groupTally{worst: int64(group), worstOffered: x.offered, worstUnserved: x.unserved})
+func (g *laneGroups) findWorst() {
+	for index, group := range g.all {
+		g.tally.merge(groupTally{worst: int64(index), worstOffered: group.offered, worstUnserved: group.unserved})
 	}
 }
 

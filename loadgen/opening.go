@@ -26,11 +26,19 @@ type laneProgress struct {
 	ok, publishedLatency atomic.Int64
 }
 
+func (p *laneProgress) publish(now, acked int64) {
+	if now >= p.publishAt {
+		p.publishAt = now + publishEvery
+		p.ok.Store(acked)
+		p.publishedLatency.Store(p.latency)
+	}
+}
+
 // Progress may be called from any goroutine. It no longer changes once the window has opened.
 func (r *Rig) Progress() (p Progress) {
 	for _, l := range r.lanes {
-		p.OK += l.progress.ok.Load()
-		p.Latency += time.Duration(l.progress.publishedLatency.Load())
+		p.OK += l.meter.progress.ok.Load()
+		p.Latency += time.Duration(l.meter.progress.publishedLatency.Load())
 	}
 	return p
 }
@@ -41,7 +49,7 @@ func (r *Rig) Progress() (p Progress) {
 // the length of the warm-up.
 func (r *Rig) EndWarmup(at time.Duration) time.Duration {
 	r.endWarmup.Do(func() {
-		r.halt.saved.Store(min(max(0, r.cfg.Warmup-at), r.cfg.SpareWarmup).Nanoseconds())
+		r.halt.warmupSaved.Store(min(max(0, r.cfg.Warmup-at), r.cfg.SpareWarmup).Nanoseconds())
 		close(r.warmupEnds)
 	})
 	return r.warmup()
@@ -51,7 +59,7 @@ func (r *Rig) EndWarmup(at time.Duration) time.Duration {
 func (r *Rig) warmup() time.Duration {
 	select {
 	case <-r.warmupEnds:
-		return r.cfg.Warmup - time.Duration(r.halt.saved.Load())
+		return r.cfg.Warmup - time.Duration(r.halt.warmupSaved.Load())
 	default:
 		return min(r.cfg.Warmup, max(r.cfg.Warmup-r.cfg.SpareWarmup, time.Duration(len(r.coll.rows))*time.Second))
 	}
@@ -76,35 +84,5 @@ func (r *Rig) awaitNotice(ended <-chan struct{}) {
 	select {
 	case <-time.After(time.Until(r.started.Add(r.warmup() - Notice))):
 	case <-ended:
-	}
-}
-
-// warm follows the end of the warm-up, and opens the window there.
-func (l *lane) warm(now int64) {
-	if from := l.origin + l.cfg.Warmup.Nanoseconds() - l.halt.saved.Load(); from < l.from {
-		earlier := l.from - from
-		l.from, l.to = from, l.to-earlier
-		advance(l.rates, earlier)
-		if l.schedule != nil {
-			l.schedule.advance(earlier)
-		}
-	}
-	if p := &l.progress; now >= p.publishAt {
-		p.publishAt = now + publishEvery
-		p.ok.Store(l.acked())
-		p.publishedLatency.Store(p.latency)
-	}
-	if l.witness != nil {
-		l.witness.ends = max(l.witness.ends, min(now, l.from)-l.origin+l.cfg.Measure.Nanoseconds())
-	}
-	if now < l.from {
-		return
-	}
-	l.opened, l.spare = true, 0
-	l.rec.backlog = int64(l.inflight())
-	l.ackedBefore = l.acked()
-	l.samples.asked = 0
-	if l.onOpen != nil {
-		l.onOpen()
 	}
 }

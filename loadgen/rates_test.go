@@ -31,7 +31,7 @@ func TestChangingScheduleIsExact(t *testing.T) {
 	for range 200 {
 		c := changing(rng)
 		for lane := range c.Lanes {
-			s, segments := newSchedule(c, lane), c.segments()
+			s, segments := newArrivals(c, lane), c.segments()
 			from, before := int64(0), new(big.Int) // the integral up to from, in requests times nanoseconds
 			for k, got := int64(lane), int64(0); got < (c.Warmup + c.Measure).Nanoseconds(); k += int64(c.Lanes) {
 				work := new(big.Int).Mul(big.NewInt(k*int64(c.Burst)), big.NewInt(1e9))
@@ -75,7 +75,7 @@ func TestLanesShareAChangingSchedule(t *testing.T) {
 		c.Arrival, c.Seed = Arrival(i%2), 7
 		instants := func(c Config) (all []int64) {
 			for lane := range c.Lanes {
-				s := newSchedule(c, lane)
+				s := newArrivals(c, lane)
 				for at := s.next(); at < (c.Warmup + c.Measure).Nanoseconds(); at = s.next() {
 					all = append(all, at)
 				}
@@ -99,7 +99,7 @@ func TestChangingScheduleDoesNotAllocate(t *testing.T) {
 		const runs = 20
 		var fresh []func()
 		for range runs + 1 {
-			s := newSchedule(Config{Mode: Open, Arrival: arrival, Rate: 100, Burst: 1, Lanes: 2, Measure: 100 * time.Second, Change: &RateChange{RampTo: 5000}}, 1)
+			s := newArrivals(Config{Mode: Open, Arrival: arrival, Rate: 100, Burst: 1, Lanes: 2, Measure: 100 * time.Second, Change: &RateChange{RampTo: 5000}}, 1)
 			fresh = append(fresh, func() { s.next() })
 		}
 		if n := testing.AllocsPerRun(runs, func() {

@@ -69,7 +69,7 @@ func (h Histograms) reset() {
 // tally is what a lane counts besides histograms. It is copied whole when an
 // interval is handed over.
 type tally struct {
-	windows [2]record.Counters // by window: warmup, measure
+	windows [2]record.Counters // by phase
 
 	ackedReads    int64 // of both windows, with conflicts
 	unservedReads int64 // of the measured one
@@ -104,10 +104,15 @@ type tally struct {
 	errors        errorTally
 }
 
-const (
-	warmup = iota
-	measure
-)
+// acked is how many requests of both phases have been acknowledged.
+func (t *tally) acked() int64 { return t.windows[warmup].OK + t.windows[measure].OK }
+
+// droppedReads returns how many of the measured window's dropped requests were reads. Most are
+// dropped before they have a kind, and count by the share of reads.
+func (t *tally) droppedReads(c Config) int64 {
+	known := t.droppedByKind
+	return known[Read] + c.readsAmong(t.windows[measure].Dropped()-known[Read]-known[Write])
+}
 
 // row is one second of events.
 type row struct {

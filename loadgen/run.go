@@ -143,13 +143,14 @@ func New(cfg Config, dial func(Wiring) (Client, error), opt Options) (*Rig, erro
 	}
 	var recs []*recorder
 	for from, to := cfg.own(); from < to; from++ {
-		clock := r.clock
+		clock, pacing := r.clock, pacingOf(cfg)
 		if opt.Virtual != nil {
 			clock = opt.Virtual(from)
+			pacing.spinMargin, pacing.maxCoalesce = 0, 0 // in virtual time, wakeups are exact and writes are free
 		}
-		l := newLane(cfg, from, clock, r.halt)
+		l := newLane(cfg, from, clock, r.halt, pacing)
 		r.lanes = append(r.lanes, l)
-		recs = append(recs, l.rec)
+		recs = append(recs, l.meter.rec)
 	}
 	r.lanes[0].stalls.report = opt.Stalled
 	r.threadShare, r.busy = make([]float64, len(recs)), make([]float64, len(recs))
@@ -177,27 +178,25 @@ func (r *Rig) Plan() *Result { return r.sofar() }
 func (r *Rig) Run() (*Result, error) {
 	for i, l := range r.lanes {
 		c, err := r.dial(Wiring{
-			Lane: l.number, Lanes: r.cfg.Lanes, Slots: len(l.slots), Conns: r.cfg.share(r.cfg.Conns, l.number),
+			Lane: l.number, Lanes: r.cfg.Lanes, Slots: len(l.requests.slots), Conns: r.cfg.share(r.cfg.Conns, l.number),
 			Size: r.cfg.Size, Sizes: r.cfg.Sizes, Keys: r.cfg.Keys, Consistency: r.cfg.Consistency, Foreign: r.cfg.Foreign,
-			ReadFrom: r.cfg.ReadFrom, Readers: r.cfg.Readers, Workload: r.cfg.Workload, Observer: l.observer(),
-			Clock: l.clock, Complete: l.completed, Event: l.event, Fail: l.fail, reason: &l.reason,
+			ReadFrom: r.cfg.ReadFrom, Readers: r.cfg.Readers, Workload: r.cfg.Workload, Observer: l.meter.verbs.observer(),
+			Clock: l.clock, Complete: l.complete, Event: l.event, Fail: l.fail, reason: &l.meter.errorText,
 		})
+		var can ClientCapabilities
 		if err == nil {
-			l.client = Underlying(c) // spares each request a forwarding call
-			if l.can, err = ClientCapabilitiesOf(c); err != nil {
+			if can, err = ClientCapabilitiesOf(c); err != nil {
 				_ = c.Close()
 			}
 		}
 		if err != nil {
 			for _, l := range r.lanes[:i] {
-				_ = l.client.Close()
+				_ = l.sender.client.Close()
 			}
 			return nil, fmt.Errorf("lane %d: %w", l.number, err)
 		}
-		r.library = l.can.Library
-		if l.groups != nil {
-			l.groups.router = l.can.GroupRouter
-		}
+		l.sender.connect(Underlying(c), can) // Underlying spares each request a forwarding call
+		r.library = can.Library
 	}
 	if r.opt.Virtual != nil {
 		return r.virtual(), nil
@@ -211,9 +210,8 @@ func (r *Rig) virtual() *Result {
 	var drained int64
 	for i, l := range r.lanes {
 		if len(r.lanes) == 1 && len(r.opt.Others) == 0 {
-			l.onSecond = r.report
+			l.hooks.secondEnded = r.report
 		}
-		l.margin, l.gather = 0, 0 // a thread in virtual time wakes on the dot, and sends for nothing
 		drained = max(drained, l.run(0))
 		r.threadShare[i] = 1
 	}
@@ -245,24 +243,24 @@ func (r *Rig) real() (*Result, error) {
 			select {
 			case <-start:
 			case <-abandon:
-				_ = l.client.Close()
+				_ = l.sender.client.Close()
 				return
 			}
-			l.thread = lanethread.Current()
+			l.pacer.thread = lanethread.Current()
 			var before usage
-			l.onOpen = func() {
-				before = l.usage()
+			l.hooks.windowOpened = func() {
+				before = threadUsage(&l.pacer.thread)
 				opened.Done()
 			}
-			l.onClose = func() {
-				if !l.opened {
+			l.hooks.windowClosed = func(hadOpened bool) {
+				if !hadOpened {
 					// Stopped within the warm-up.
 					opened.Done()
-				} else if after := l.usage(); after.wall > before.wall {
+				} else if after := threadUsage(&l.pacer.thread); after.wall > before.wall {
 					wall := float64(after.wall - before.wall)
 					r.threadShare[i] = float64(after.cpu-before.cpu) / wall
 					if r.cfg.Pace == Spin {
-						r.busy[i] = max(0, 1-float64(l.spare)/wall)
+						r.busy[i] = max(0, 1-float64(l.pacer.idleTime)/wall)
 					}
 				}
 				closed.Done()
@@ -360,9 +358,9 @@ func (r *Rig) prepare(i int, l *lane) error {
 		}
 	}
 	limit := l.clock.Now() + r.opt.ReadyTimeout.Nanoseconds()
-	connector := l.can.Connector
+	connector := l.sender.can.Connector
 	most := 0
-	for !l.client.Ready() {
+	for !l.sender.client.Ready() {
 		if fault := r.halt.fault.Load(); fault != nil {
 			return *fault
 		}
@@ -381,12 +379,12 @@ func (r *Rig) prepare(i int, l *lane) error {
 			} else if 0 < up && up < want {
 				err = incomplete{up, want, r.opt.ReadyTimeout}
 			}
-			if n := len(l.rec.events); n > 0 {
-				err = fmt.Errorf("%w: %s", err, l.rec.events[n-1])
+			if n := len(l.meter.rec.events); n > 0 {
+				err = fmt.Errorf("%w: %s", err, l.meter.rec.events[n-1])
 			}
 			return err
 		}
-		l.client.Wait(min(limit, now+longestWait))
+		l.sender.client.Wait(min(limit, now+maxWait))
 	}
 	return nil
 }
@@ -408,7 +406,7 @@ func (r *Rig) report() { r.tell(r.coll.take(), false) }
 
 func (r *Rig) tell(h Histograms, last bool) {
 	r.lost()
-	seconds := r.coll.seconds(h.Latency, r.cfg.Warmup-time.Duration(r.halt.saved.Load()))
+	seconds := r.coll.seconds(h.Latency, r.cfg.Warmup-time.Duration(r.halt.warmupSaved.Load()))
 	if r.opt.Hand != nil {
 		r.opt.Hand(r.coll.part(h, len(seconds)))
 		return
@@ -442,7 +440,7 @@ func (r *Rig) result(drained int64, rest Histograms) *Result {
 	res.History = historyOf(r.cfg, r.lanes)
 	res.Endings, res.Aways = endingsOf(r.lanes)
 	for _, l := range r.lanes {
-		res.Samples.Merge(l.samples)
+		res.Samples.Merge(l.meter.samples)
 	}
 	r.join(res)
 	markClient(run, r.coll.sum().away.withPauses(run))
@@ -566,7 +564,9 @@ func (c Config) readsAmong(n int64) int64 { return int64(c.Reads*float64(n) + 0.
 // usage is CPU time and the moment it was read at, in nanoseconds.
 type usage struct{ cpu, wall int64 }
 
-func (l *lane) usage() usage { return usage{l.thread.CPU().Nanoseconds(), time.Now().UnixNano()} }
+func threadUsage(t *lanethread.Thread) usage {
+	return usage{t.CPU().Nanoseconds(), time.Now().UnixNano()}
+}
 
 func processUsage() usage {
 	var ru unix.Rusage

@@ -1,103 +1,103 @@
 package loadgen
 
 import (
-	"math"
-	"math/big"
 	"slices"
 	"testing"
+	"time"
+
+	"raftrig/record"
 )
 
-// Every uniform instant is the floor of law 1, computed in exact integers.
-func TestUniformIsExact(t *testing.T) {
-	for _, c := range []Config{
-		{Rate: 1, Burst: 1, Lanes: 1},
-		{Rate: 3, Burst: 1, Lanes: 1},
-		{Rate: 1009, Burst: 1, Lanes: 1},
-		{Rate: 999_983, Burst: 7, Lanes: 3},
-		{Rate: MaxRate, Burst: 1, Lanes: MaxLanes},
-		{Rate: 1, Burst: MaxSlots, Lanes: MaxLanes},
-		{Rate: 150_000, Burst: 10, Lanes: 2},
-	} {
-		for lane := range c.Lanes {
-			s := newSchedule(c, lane)
-			for i := range int64(2000) {
-				k := i*int64(c.Lanes) + int64(lane)
-				want := new(big.Int).Mul(big.NewInt(k), big.NewInt(int64(c.Burst)))
-				want.Mul(want, big.NewInt(1e9)).Div(want, big.NewInt(c.Rate))
-				if !want.IsInt64() || want.Int64() > 4*MaxDuration.Nanoseconds() {
-					break // no run is that long
-				}
-				if got := s.next(); got != want.Int64() {
-					t.Fatalf("%+v lane %d: t(%d) = %d, want %v", c, lane, k, got, want)
-				}
-			}
-		}
+// manual is a client and a clock that do only what a test tells them.
+type manual struct {
+	Client
+	now      int64
+	room     int // how many more requests it accepts
+	accepted []uint32
+}
+
+func (m *manual) Now() int64  { return m.now }
+func (m *manual) Ready() bool { return true }
+func (m *manual) Flush()      {}
+func (m *manual) Poll() int   { return 0 }
+
+func (m *manual) Submit(id uint32, _ Operation) bool {
+	if m.room == 0 {
+		return false
+	}
+	m.room--
+	m.accepted = append(m.accepted, id)
+	return true
+}
+
+const millisecond = int64(time.Millisecond)
+
+// manualLane has 3 slots, and in an open loop one arrival per millisecond.
+func manualLane(mode Mode) (*lane, *manual) {
+	m := new(manual)
+	l := newTestLane(Config{Mode: mode, Pace: Spin, Rate: 1000, Burst: 1, MaxInflight: 3, Threads: 3, Lanes: 1, Measure: time.Second, Keys: DefaultKeys}, m, m)
+	l.start(0)
+	return l, m
+}
+
+// sendAt runs the schedule until it is idle, with a client that has room for so many requests.
+func (m *manual) sendAt(l *lane, now int64, room int) {
+	m.now, m.room = now, room
+	for idle := false; !idle; {
+		_, idle = l.schedule.send(now, l.window.end())
 	}
 }
 
-// The lanes' instants together are those of one lane.
-func TestLanesShareTheSchedule(t *testing.T) {
-	for _, arrival := range []Arrival{Uniform, Poisson} {
-		c := Config{Rate: 12_345, Burst: 3, Lanes: 1, Arrival: arrival, Seed: 42}
-		one := newSchedule(c, 0)
-		var want, got []int64
-		for range 900 {
-			want = append(want, one.next())
-		}
-		c.Lanes = 3
-		for lane := range c.Lanes {
-			s := newSchedule(c, lane)
-			for range 300 {
-				got = append(got, s.next())
-			}
-		}
-		slices.Sort(got)
-		if !slices.Equal(got, want) {
-			t.Errorf("%v: three lanes offer other instants than one", arrival)
-		}
+func TestOpenLoopChargesFromTheSchedule(t *testing.T) {
+	l, m := manualLane(Open)
+	m.sendAt(l, 4*millisecond, 3) // five arrivals are due
+	l.complete(m.accepted[0], Completion{At: 5 * millisecond})
+	rec := l.meter.rec
+	if got, want := rec.windows[measure], (record.Counters{Offered: 5, OK: 1, DroppedCap: 2}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	if got, want := [3]int64{rec.lagMax, rec.serviceMax, rec.latencyMax}, [3]int64{4 * millisecond, millisecond, 5 * millisecond}; got != want {
+		t.Errorf("lag, service time and latency: got %v, want %v", got, want)
 	}
 }
 
-// Exponential gaps: mean and standard deviation are both BURST/RATE, and the
-// share beyond the mean is 1/e.
-func TestPoissonGaps(t *testing.T) {
-	c := Config{Rate: 1000, Burst: 2, Lanes: 1, Arrival: Poisson, Seed: 1}
-	const n = 200_000
-	s := newSchedule(c, 0)
-	var last int64
-	var sum, squares, beyond float64
-	for range n {
-		at := s.next()
-		if at < last {
-			t.Fatal("time goes back")
-		}
-		gap := float64(at - last)
-		last = at
-		sum += gap
-		squares += gap * gap
-		if gap > 2e6 {
-			beyond++
-		}
+func TestOpenLoopKeepsItsOrderUnderBackPressure(t *testing.T) {
+	l, m := manualLane(Open)
+	m.sendAt(l, 0, 0)
+	m.sendAt(l, 2*millisecond, 3)
+	var got []int64
+	for _, id := range m.accepted {
+		got = append(got, l.requests.slot(id).due)
 	}
-	mean := sum / n
-	deviation := math.Sqrt(squares/n - mean*mean)
-	// Three standard errors of n samples.
-	if math.Abs(mean-2e6) > 3*2e6/math.Sqrt(n) {
-		t.Errorf("mean gap %.0f ns, want 2000000", mean)
-	}
-	if math.Abs(deviation-2e6) > 6*2e6/math.Sqrt(n) {
-		t.Errorf("standard deviation %.0f ns, want that of the mean", deviation)
-	}
-	if share := beyond / n; math.Abs(share-1/math.E) > 0.005 {
-		t.Errorf("%.4f of the gaps exceed the mean, want 1/e", share)
+	if want := []int64{0, millisecond, 2 * millisecond}; !slices.Equal(got, want) {
+		t.Errorf("sent the requests scheduled at %v, want %v", got, want)
 	}
 }
 
-func TestSeeds(t *testing.T) {
-	first := func(seed uint64) int64 {
-		return newSchedule(Config{Rate: 10, Burst: 1, Lanes: 1, Arrival: Poisson, Seed: seed}, 0).next()
+// The lane is 1 ms late, and is then blocked for 2 ms.
+func TestClosedLoopChargesBackPressureButNotLag(t *testing.T) {
+	l, m := manualLane(Closed)
+	m.sendAt(l, millisecond, 0)
+	m.sendAt(l, 3*millisecond, 3)
+	l.complete(m.accepted[0], Completion{At: 7 * millisecond})
+	rec := l.meter.rec
+	if got, want := [2]int64{rec.lagMax, rec.latencyMax}, [2]int64{millisecond, 6 * millisecond}; got != want {
+		t.Errorf("lag and latency: got %v, want %v", got, want)
 	}
-	if a, b := first(1), first(1); a != b || a == first(2) {
-		t.Error("a seed does not decide the arrivals")
+
+	// The thread's next request is not charged for the back-pressure before it was due.
+	m.sendAt(l, 8*millisecond, 1)
+	if got, want := l.requests.slot(m.accepted[3]).start, 8*millisecond; got != want {
+		t.Errorf("the next latency starts at %d, want %d", got, want)
+	}
+}
+
+func TestClosedLoopWithdrawsUnsentRequests(t *testing.T) {
+	l, m := manualLane(Closed)
+	m.sendAt(l, 0, 1)
+	l.schedule.stop()
+	rec := l.meter.rec
+	if got, want := [3]int64{rec.windows[measure].Offered, int64(l.requests.len()), rec.waits.beyond(0)}, [3]int64{1, 1, 2e6}; got != want {
+		t.Errorf("offered, outstanding and microseconds waited: got %v, want %v", got, want)
 	}
 }

@@ -71,7 +71,7 @@ func (s *Samples) note(w *slot, latency int64, c Completion) {
 	if !s.has(w.number) || len(s.All) == cap(s.All) {
 		return
 	}
-	service := c.At - max(w.sent, c.Stages.Sent)
+	service := c.At - max(w.sentAt, c.Stages.Sent)
 	x := Sample{w.number, [...]int64{latency - service, 0, c.Stages.Queue, c.Stages.Disk, c.Stages.Followers, c.Stages.Apply}}
 	if over := x.latency() - latency; over > 0 { // the leader's clock is the faster one
 		faster := float64(service) / float64(service+over)

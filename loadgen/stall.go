@@ -10,36 +10,43 @@ const (
 	stallsPerStep = 3
 )
 
-// stallDetector notices that a lane gets no reply although requests are outstanding.
+// stallDetector notices that the system sends no reply although requests are outstanding.
 type stallDetector struct {
 	report func(lasted time.Duration, over bool) // Options.Stalled
-	from   int64                                 // the last reply, or the first request after it
-	open   bool                                  // its start has been reported
-	count  int                                   // in this second
+
+	since      int64 // the last reply, or the first request after it
+	stalled    bool  // the start of a stall has been reported, and its end has not
+	wasWaiting bool  // requests were outstanding at the previous check
+	count      int   // stalls in this second
 }
 
-// watchStalls reports the start or the end of a stall, and returns when one could start next.
-// The lane calls it before it waits, while held is still that of the previous wait.
-func (l *lane) watchStalls(now int64) (next int64) {
-	d, idle := &l.stalls, l.inflight() == 0
-	if d.open {
-		if l.heard <= d.from && !idle {
+// check reports the start or the end of a stall, and returns when one could start next.
+// The lane calls it before each wait, with the typical service time.
+func (d *stallDetector) check(now, lastReply, serviceTime int64, inFlight int) (next int64) {
+	waiting, wasWaiting := inFlight > 0, d.wasWaiting
+	d.wasWaiting = waiting
+	if d.stalled {
+		if waiting && lastReply <= d.since {
 			return never
 		}
-		d.open = false
-		d.report(time.Duration(now-d.from), true)
+		d.stalled = false
+		d.report(time.Duration(now-d.since), true)
 	}
-	if d.from = max(d.from, l.heard); l.held == 0 {
-		d.from = now
+	d.since = max(d.since, lastReply)
+	if !wasWaiting {
+		d.since = now
 	}
-	if idle {
+	if !waiting {
 		return never
 	}
-	usual := max(l.usual[Write], l.usual[Read])
-	if next = d.from + (usual+max(usual/2, stallMargin))<<(d.count/stallsPerStep); now < next {
+	overdueAfter := serviceTime + max(serviceTime/2, stallMargin)
+	if next = d.since + overdueAfter<<(d.count/stallsPerStep); now < next {
 		return next
 	}
-	d.open, d.count = true, d.count+1
-	d.report(time.Duration(now-d.from), false)
+	d.stalled = true
+	d.count++
+	d.report(time.Duration(now-d.since), false)
 	return never
 }
+
+func (d *stallDetector) newSecond() { d.count = 0 }

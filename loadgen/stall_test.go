@@ -35,12 +35,12 @@ func TestStallsAreReportedWhileTheyLast(t *testing.T) {
 		cfg := Config{Mode: Open, Pace: Park, Rate: x.rate, Burst: 1, Lanes: 1, MaxInflight: 1000,
 			Warmup: 2 * time.Second, Measure: time.Second, DrainTimeout: time.Second, Keys: DefaultKeys}
 		s := &stalling{wire{takes: x.takes}, x.period, x.stall}
-		l := newLane(cfg, 0, s, newHalt(nil))
-		l.client, s.l = s, l
+		l := newTestLane(cfg, s, s)
+		s.l = l
 		var noticed, ended []int64
 		l.stalls.report = func(lasted time.Duration, over bool) {
 			switch {
-			case s.now < l.from || s.now >= l.to:
+			case s.now < l.window.from || s.now >= l.window.to:
 			case over:
 				ended = append(ended, int64(lasted))
 			default:

@@ -51,59 +51,6 @@ func (w *waits) appendNumbers(all []*int64) []*int64 {
 	return all
 }
 
-// waited records that a closed loop's thread has stopped waiting.
-func (l *lane) waited(s *slot, until int64) {
-	if until = min(until, l.end()); until <= l.from {
-		return
-	}
-	l.rec.waits.add(microseconds(until - max(s.due, l.from)))
-	if s.state == sent {
-		l.rec.waits.outstanding += microseconds(until - max(l.began(s), l.from))
-	} else {
-		l.rec.waits.outstanding += microseconds(min(until-l.from, max(0, l.blocking.until(until)-s.blocked)))
-	}
-}
-
-// backPressure is a clock that runs while a lane's client refuses requests, while the lane fills
-// the connection up to that, and during a [transmission]. The time is part of the latency of every
-// thread that waits, as it would be in a blocking write.
-type backPressure struct {
-	total, since int64
-	running      bool
-}
-
-func (b *backPressure) until(now int64) int64 {
-	if b.running {
-		return b.total + max(0, now-b.since)
-	}
-	return b.total
-}
-
-func (b *backPressure) begin(now int64) { b.total, b.since, b.running = b.until(now), now, true }
-
-func (b *backPressure) end(now int64) { b.total, b.running = b.until(now), false }
-
-// transmissionPerKiB is what a link of 1 Gbit/s takes. A lane that sends faster delays no request
-// by more than such a network would, so only the time beyond this is its lag. A faster link would
-// leave no room for a lane that shares its core with the servers.
-const transmissionPerKiB = int64(8 * time.Microsecond)
-
-// transmission is the time for which the values that a lane sends in a row occupy the connection.
-type transmission struct {
-	began int64
-	// allowed follows from the bytes that were sent. counted is the part of it that has elapsed.
-	allowed, counted int64
-}
-
-func (t *transmission) add(bytes int) { t.allowed += int64(bytes>>10) * transmissionPerKiB }
-
-// advance returns how much of the time since its last call was transmission.
-func (t *transmission) advance(now int64) int64 {
-	before := t.counted
-	t.counted = min(now-t.began, t.allowed)
-	return t.counted - before
-}
-
 // Stalled returns the share of the measured window in which a closed loop's threads had been
 // waiting for longer than bound, on average. A steady load would have sent that share of its
 // requests into such a wait, where a closed loop sends none. It is 0 in an open loop.

@@ -53,8 +53,8 @@ func newWitness(c Config) *witness {
 }
 
 // note how a request ended. Its times count from the run's first instant.
-func (w *witness) note(s *slot, c Completion, sent int64) {
-	op := history.Op{Call: sent, Return: c.At, Value: s.number, Key: s.key}
+func (w *witness) note(s *slot, c *Completion, sent, ended int64) {
+	op := history.Op{Call: sent, Return: ended, Value: s.number, Key: s.key}
 	switch {
 	case c.Outcome == Failed:
 		return
@@ -77,7 +77,7 @@ func (w *witness) note(s *slot, c Completion, sent int64) {
 	}
 	w.ops = append(w.ops, op)
 	if len(w.ops) >= w.look {
-		w.fit(c.At)
+		w.fit(ended)
 	}
 }
 
@@ -101,19 +101,19 @@ func historyOf(c Config, lanes []*lane) *history.History {
 	}
 	h := &history.History{Header: history.Header{First: c.First, Keys: c.Keys}}
 	for _, l := range lanes {
-		h.Thin, h.Last = max(h.Thin, l.witness.thin), max(h.Last, l.ops.number)
+		h.Thin, h.Last = max(h.Thin, l.meter.witness.thin), max(h.Last, l.sender.ops.number)
 	}
 	for _, l := range lanes {
-		ops := slices.DeleteFunc(l.witness.ops, func(op history.Op) bool { return !h.Has(uint64(op.Key)) })
+		ops := slices.DeleteFunc(l.meter.witness.ops, func(op history.Op) bool { return !h.Has(uint64(op.Key)) })
 		if h.Ops == nil {
 			h.Ops = ops // a copy into fresh memory would take seconds with HISTORY=all
 		} else {
 			h.Ops = append(h.Ops, ops...)
 		}
-		h.Acked.Merge(&l.witness.acked)
-		h.Unknown.Merge(&l.witness.unknown)
-		h.Disorder = cmp.Or(h.Disorder, l.witness.disorder)
-		l.witness = nil
+		h.Acked.Merge(&l.meter.witness.acked)
+		h.Unknown.Merge(&l.meter.witness.unknown)
+		h.Disorder = cmp.Or(h.Disorder, l.meter.witness.disorder)
+		l.meter.witness = nil
 	}
 	return h
 }

@@ -129,7 +129,7 @@ func TestWitnessFits(t *testing.T) {
 		for i := range rate * 30 {
 			s := slot{number: uint64(i) + 1, key: uint32(i*7919) % 10_000}
 			perKey[s.key]++
-			w.note(&s, Completion{At: i*gap + 1}, i*gap)
+			w.note(&s, &Completion{}, i*gap, i*gap+1)
 		}
 		noted := map[uint32]int{}
 		for _, op := range w.ops {

@@ -1,14 +1,9 @@
 package loadgen
 
 import (
-	"cmp"
-
 	"raftrig/internal/workload"
 	"raftrig/record"
 )
-
-// maxWatched bounds the writes whose events a lane waits for. Further ones count as having none.
-const maxWatched = 1 << 20
 
 // verbTally counts a workload's requests of the measured window.
 type verbTally struct {
@@ -23,85 +18,6 @@ func (t *verbTally) numbers() []*int64 {
 		all = append(all, &t.sent[v])
 	}
 	return all
-}
-
-// watched is a write of the measured window whose event has not come.
-type watched struct {
-	from  int64 // when its latency begins
-	acked bool
-}
-
-// observer is nil without a workload.
-func (l *lane) observer() workload.Observer {
-	if l.cfg.Workload == "" {
-		return nil
-	}
-	return l
-}
-
-// began returns when the latency of a request begins.
-func (l *lane) began(s *slot) int64 {
-	if l.cfg.Mode == Closed {
-		return s.sent - s.blocked
-	}
-	return s.due
-}
-
-// submitVerb is Client.Submit for a request of a workload in the measured window.
-func (l *lane) submitVerb(id uint32, op Operation) bool {
-	if op.Kind == Write && len(l.watched) < maxWatched {
-		l.watched[op.Number] = watched{from: l.began(&l.slots[id])}
-	}
-	if !l.client.Submit(id, op) {
-		delete(l.watched, op.Number)
-		return false
-	}
-	l.rec.verbs.sent[op.Verb]++
-	return true
-}
-
-// completedVerb records the end of what submitVerb sent. A write with an unknown outcome may
-// still have an event, but the drain does not wait for it.
-func (l *lane) completedVerb(s *slot, c Completion) {
-	if c.Outcome == OK {
-		l.recordVerb(s.verb, c.At-l.began(s))
-	}
-	if c.Conflict {
-		l.rec.verbs.conflicts++
-	}
-	switch w, ok := l.watched[s.number]; {
-	case !ok:
-	case c.Conflict || c.Outcome == Failed:
-		delete(l.watched, s.number)
-	case c.Outcome == OK:
-		l.watched[s.number] = watched{w.from, true}
-		l.rec.verbs.awaited++
-	}
-}
-
-func (l *lane) recordVerb(v workload.Verb, latency int64) {
-	h := l.rec.cur.breakdown.byVerb[v]
-	_ = h.RecordValue(min(max(0, latency), h.HighestTrackableValue()))
-}
-
-// Delivered implements workload.Observer.
-func (l *lane) Delivered(number uint64, at int64) {
-	w, ok := l.watched[number]
-	if !ok {
-		return
-	}
-	delete(l.watched, number)
-	l.recordVerb(workload.Watch, at-w.from)
-	if w.acked {
-		l.rec.verbs.awaited--
-	}
-}
-
-// Contradicted implements workload.Observer.
-func (l *lane) Contradicted(text string) {
-	if l.witness != nil {
-		l.witness.disorder = cmp.Or(l.witness.disorder, text)
-	}
 }
 
 // operations describes each verb. Requests that were never sent have none, and are divided by
