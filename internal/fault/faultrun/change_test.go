@@ -153,7 +153,8 @@ func reshape(t *testing.T, c *elastic, text string, change func(o *Options, stop
 		c.began, c.leader, c.term, c.voters, c.started = time.Now(), 1, 1, []int{1, 2, 3}, map[int]time.Time{1: {}, 2: {}, 3: {}}
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
-		o := Options{Script: script, Maker: c, System: c, Nodes: 5, Roster: NewRoster([]int{1, 2, 3}, []int{4, 5}), Rate: 1000}
+		system := loadgen.Declare(c, loadgen.Capabilities{Membership: loadgen.Membership{Reconfigurer: c}})
+		o := Options{Script: script, Maker: c, System: system, Nodes: 5, Roster: NewRoster([]int{1, 2, 3}, []int{4, 5}), Rate: 1000}
 		o.Watch = (*Roster)(nil).Watch(c.Status(ctx)[:3], 5)
 		if change != nil {
 			change(&o, stop)

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// before the first fault requests tell for so long what is usual.
-	before = 5 * time.Second
+	// baselinePeriod is how long before the first fault the requests show what is usual.
+	baselinePeriod = 5 * time.Second
 	// fewest of them that have a p99.
 	fewest = 100
 	// awayMost is for how long the client may be away without a word, and as a share of
@@ -47,7 +47,7 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 	var slow, quiet time.Duration // from here on an answer, or a time without one, is not as usual
 	var usual refusals
 	for _, s := range res.Run.Series {
-		if len(made) > 0 && float64(s.Second+1) <= made[0].BegunAtS[0] && slices.Contains(res.Run.Lacked, "Inspector") { // see mayRefuse
+		if len(made) > 0 && float64(s.Second+1) <= made[0].BegunAtS[0] && slices.Contains(res.Run.Lacked, "Inspector") { // see loadMonitor.mayRefuse
 			usual.add(s)
 		}
 	}
@@ -67,13 +67,13 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 			calm = nil
 		}
 		if i == 0 {
-			slow = 2 * p99(between(due, from-before, from))
-			if p, _ := percentileOfAll(99, between(due, from-before, from), 0); slow > 0 {
+			slow = 2 * p99(between(due, from-baselinePeriod, from))
+			if p, _ := percentileOfAll(99, between(due, from-baselinePeriod, from), 0); slow > 0 {
 				baseline = *p // unknown if it is among the unacknowledged
-				p, _ = percentileOfAll(50, between(due, from-before, from), 0)
+				p, _ = percentileOfAll(50, between(due, from-baselinePeriod, from), 0)
 				baselineP50 = *p
 			}
-			_, quiet, _ = silence(answers, from-before, from)
+			_, quiet, _ = silence(answers, from-baselinePeriod, from)
 			quiet = max(2*quiet, awayMost)
 		}
 		to := next
@@ -298,10 +298,10 @@ func served(due []loadgen.Ending, from, to time.Duration, slow time.Duration, to
 			count(some[i-1], -1)
 			begins = some[i].Due()
 		}
-		if begins+settled > to {
+		if begins+steadyPeriod > to {
 			break
 		}
-		for i+n < len(some) && some[i+n].Due() < begins+settled {
+		for i+n < len(some) && some[i+n].Due() < begins+steadyPeriod {
 			count(some[i+n], 1)
 		}
 		if n > 0 && float64(lost) <= tolerated*float64(n) && some[i].OK() && late*100 <= n {

@@ -18,8 +18,8 @@ const (
 	stepsPerRecovery = 100
 	// replayed is about how much of the load a restarted node applies again from its log.
 	replayed = 30 * time.Second
-	// probeRate is about the most writes per second that the probes add to one Raft group.
-	probeRate = 100
+	// slowestTransfer is the rate, in bytes per second, at which a node must load the state.
+	slowestTransfer = 2 << 20
 )
 
 // Delays are what makes a healthy cluster slow. A run's time limits are written for a cluster
@@ -83,35 +83,4 @@ func (d Delays) backlog(rate int64, script fault.Script) time.Duration {
 		longest = max(longest, step.For)
 	}
 	return seconds(min((longest+replayed).Seconds()*busy/(1-busy), maxExtension.Seconds()))
-}
-
-// baseline has the quickest replies before the first fault. They show the delays that nobody
-// declared, such as those of a real network, and are not inflated by a stall.
-type baseline struct{ request, status time.Duration }
-
-// noteBaseline takes a time into one of r.baseline's. A hurried run has too few to tell a delay from a stall.
-func (r *Run) noteBaseline(least *time.Duration, took time.Duration) {
-	if len(r.made) == 0 && !r.hurried() && took > 0 {
-		*least = min(cmp.Or(*least, took), took)
-		r.measuredStep.Store(int64(max(r.baseline.request, r.baseline.status)))
-	}
-}
-
-// delays adds what the run has measured to those that it was given. It is safe for concurrent use.
-func (r *Run) delays() Delays {
-	d := r.Delays
-	d.Step = max(d.Step, time.Duration(r.measuredStep.Load()))
-	return d
-}
-
-// margin is by how much a healthy node or reply can be later than without delays.
-func (r *Run) margin() time.Duration { return stepsBehind * r.delays().Step }
-
-// within returns a time limit, which was written for a cluster without delays, for this one.
-func (r *Run) within(limit time.Duration) time.Duration { return limit + r.margin() }
-
-// slack is how far a healthy node can be behind the leader, because of the delays and because
-// answers are not simultaneous.
-func (r *Run) slack() uint64 {
-	return uint64(r.Rate/10+10) + uint64(float64(r.Rate+probeRate)*r.margin().Seconds())
 }

@@ -63,7 +63,7 @@ func TestSlowClustersReachSteadyState(t *testing.T) {
 					select {
 					case <-time.After(time.Second):
 						r.Second(row)
-					case <-r.ended:
+					case <-r.loop.ended:
 						return
 					}
 				}

@@ -1,9 +1,32 @@
-// Package faultrun carries out a script of faults while a load runs, and says what each
-// of them cost.
+// Package faultrun carries out a script of faults while a load runs, and measures what each of them cost.
 //
-// A [Run] makes and undoes the faults and watches the nodes meanwhile: who leads, who
-// has caught up, when all is calm. [Cost] takes the rest from the requests themselves
-// when the load is over.
+// A [Run] injects and undoes the faults, and polls the nodes meanwhile: who leads, who has caught up,
+// and when steady state returns. [Cost] takes the rest from the requests themselves after the load.
+//
+// # Parts
+//
+// [New] connects the parts of a run. Some keep what is known:
+//
+//   - timeline has the execution of each step, and so what is in effect on which node.
+//   - clusterView has what the polls have shown, loadMonitor how requests were served, and
+//     steadyState combines the two.
+//   - exitLog, snapshotLog and dataLoss have the side effects of the steps.
+//   - evidenceSource translates all of that for the liveness check.
+//
+// The others act:
+//
+//   - driver steps through the script, at the times that schedule decides.
+//   - injector injects and undoes faults, and changer starts each membership change.
+//   - poller polls the nodes, and tracker times the recovery from a fault by their answers.
+//   - supervisor and restarter bring back the nodes that exit or stay silent.
+//   - recoveryCheck waits for the nodes after the load.
+//
+// # Goroutines
+//
+// The parts have no locks. From [Run.Start] until the script has ended, the goroutine of the eventLoop
+// owns all of their state, and afterwards the caller of [Run.CheckRun] does. Whatever blocks runs on a
+// worker, which gets a copy of the state that it needs, and posts its results back to the loop. Workers
+// share only what says that it is safe for concurrent use, such as limits, hosts and the [Roster].
 //
 // # Steps
 //

@@ -3,76 +3,81 @@ package faultrun
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 
 	"raftrig/internal/fault"
 	"raftrig/record"
 )
 
-// Exits waits like Faults, and returns the nodes that exited, with their logs.
-func (r *Run) Exits() []record.Exit {
-	<-r.ended
-	return r.exits
+// exitLog attributes each exit of a node to the step that probably caused it. The exits are fetched
+// before each step begins and after each is undone, so that none falls to a step that began later.
+type exitLog struct {
+	maker    fault.Maker
+	enabled  bool // false if the script needs no Maker
+	timeline *timeline
+	view     *clusterView
+
+	records []record.Exit
+	seen    atomic.Int64 // how many of the Maker's exits have been handled; workers read it
 }
 
-// readExits asks the Maker for new exits. It blocks, and returns what the run's goroutine
-// then calls to charge them. It is called before each step begins, with that step as next,
-// and after each is undone, so that no exit falls to a step that began later.
-func (r *Run) readExits(next *made) (charge func()) {
-	if !r.injects() {
+// fetch asks the Maker for new exits, which blocks, so a worker may call it. The loop must then call
+// store. upcoming is the step that is about to begin and cannot be their cause, or nil.
+func (l *exitLog) fetch(upcoming *execution) (store func()) {
+	if !l.enabled {
 		return func() {}
 	}
-	skip := int(r.exitsSeen.Load())
-	exits := r.Maker.Exits(context.Background(), skip)
+	first := int(l.seen.Load())
+	exits := l.maker.Exits(context.Background(), first)
 	return func() {
-		seen := int(r.exitsSeen.Load()) // a call that overlapped this one may have charged some
-		for _, exit := range exits[min(seen-skip, len(exits)):] {
-			r.charge(exit, next)
-			r.exitsSeen.Add(1)
+		handled := int(l.seen.Load()) - first // by a fetch that overlapped this one
+		for _, exit := range exits[min(handled, len(exits)):] {
+			l.add(exit, upcoming)
+			l.seen.Add(1)
 		}
 	}
 }
 
-// charge an exit to the step that is in force on its node, or else to the last one made.
-func (r *Run) charge(exit fault.Exit, next *made) {
-	var cause *made
-	for _, m := range r.made {
-		if m != next && m.isFault() && m.Err == "" && (cause == nil || m.holds(exit.Node) || !cause.holds(exit.Node)) {
-			cause = m
+// collect fetches and stores the new exits, for an owner of the state that may block.
+func (l *exitLog) collect() { l.fetch(nil)() }
+
+func (l *exitLog) add(exit fault.Exit, upcoming *execution) {
+	if l.isExpected(exit.Node) {
+		return
+	}
+	entry := record.Exit{Node: exit.Node, Log: exit.Log}
+	if cause := l.causeOf(exit.Node, upcoming); cause != nil {
+		entry.Step = cause.Line
+		l.attribute(exit.Node, cause)
+	}
+	repeats := slices.ContainsFunc(l.records, func(e record.Exit) bool { return e.Node == entry.Node && e.Step == entry.Step })
+	if !repeats || entry.Log != nil {
+		l.records = append(l.records, entry)
+	}
+}
+
+// isExpected reports whether a node may exit because it has been removed. That includes one which a
+// return step has started again, but not one that the polls had already seen exit.
+func (l *exitLog) isExpected(node int) bool {
+	seenByPolls := l.timeline.has(func(e *execution) bool { return slices.Contains(e.Ended, node) })
+	returned := l.timeline.has(func(e *execution) bool { return e.kind() == fault.Return && slices.Contains(e.Nodes, node) })
+	return l.view.node(node).leaving && !seenByPolls || returned
+}
+
+// causeOf returns the last fault that is in effect on a node, or else the last one at all, or nil.
+func (l *exitLog) causeOf(node int, upcoming *execution) (cause *execution) {
+	for _, e := range l.timeline.executions {
+		if e != upcoming && e.isInjected() && (cause == nil || e.holds(node) || !cause.holds(node)) {
+			cause = e
 		}
 	}
-	noticed := slices.ContainsFunc(r.made, func(m *made) bool { return slices.Contains(m.Ended, exit.Node) })
-	if r.service[exit.Node-1].leaving && !noticed || r.returned(exit.Node) {
-		return // a removed member may exit
-	}
-	kept := record.Exit{Node: exit.Node, Log: exit.Log}
-	if cause != nil {
-		kept.Step = cause.Line
-		r.exited(cause, exit.Node)
-	}
-	repeats := slices.ContainsFunc(r.exits, func(e record.Exit) bool { return e.Node == kept.Node && e.Step == kept.Step })
-	if !repeats || kept.Log != nil {
-		r.exits = append(r.exits, kept)
-	}
+	return cause
 }
 
-// exited notes an exit as an effect of a step.
-func (r *Run) exited(m *made, node int) {
-	if !slices.Contains(m.Ended, node) {
-		m.Ended = append(m.Ended, node)
-		r.service[node-1].exited = true
+// attribute notes a node's exit as an effect of a step.
+func (l *exitLog) attribute(node int, cause *execution) {
+	if !slices.Contains(cause.Ended, node) {
+		cause.Ended = append(cause.Ended, node)
+		l.view.node(node).exited = true
 	}
-}
-
-// holds reports whether the step is a fault on that node which has not been undone.
-func (m *made) holds(node int) bool {
-	return slices.Contains(m.Nodes, node) && m.UndoneAtS == nil && !m.step.Fault.Kind.IsRequest() && m.Membership == nil
-}
-
-// heldBeside reports whether another step has held a node at any time since m began. That
-// the node is down is then no effect of m.
-func (r *Run) heldBeside(m *made, node int) bool {
-	return slices.ContainsFunc(r.made, func(x *made) bool {
-		overlapped := x.UndoneAtS != nil && x.UndoneAtS[1] > m.BegunAtS[0] && slices.Contains(x.Nodes, node)
-		return x != m && x.Err == "" && (x.holds(node) || overlapped)
-	})
 }

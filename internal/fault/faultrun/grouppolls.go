@@ -1,7 +1,6 @@
 package faultrun
 
 import (
-	"iter"
 	"slices"
 	"time"
 
@@ -15,7 +14,7 @@ type groupPolls [][]groupChange
 
 // groupChange is a group's state from a poll on.
 type groupChange struct {
-	poll          int32 // its index in service.polls
+	poll          int32 // its index in nodeHistory.polls
 	leads         bool
 	term, applied uint64
 }
@@ -56,19 +55,4 @@ func (g groupPolls) of(group int, polls liveness.Polls) liveness.Polls {
 		}
 	}
 	return polls
-}
-
-// groupEvidence is liveness.Evidence.Groups.
-func (r *Run) groupEvidence(groups int) iter.Seq2[int, liveness.Group] {
-	return func(yield func(int, liveness.Group) bool) {
-		for group := range groups {
-			g := liveness.Group{Polls: map[int]liveness.Polls{}, Writes: slices.Values(r.Probe.Writes(group)), Idle: r.Probe.Rests(group)}
-			for i, s := range r.service {
-				g.Polls[i+1] = s.groups.of(group, s.polls)
-			}
-			if !yield(group, g) {
-				return
-			}
-		}
-	}
 }

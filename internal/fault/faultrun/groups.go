@@ -1,106 +1,71 @@
 package faultrun
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
 	"raftrig/internal/cluster"
-	"raftrig/internal/fault"
 	"raftrig/internal/fault/groupprobe"
 	"raftrig/internal/fault/liveness"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
 
-// stalledGroup is how long a group's writes may wait in steady state.
-const stalledGroup = time.Second
-
-// groupsSeen is what a run knows of a cluster with several Raft groups; it is empty with one.
-type groupsSeen struct {
-	reigns []cluster.Reign // the last that each group had
-	// highest and final are Run.highest and Run.final for each group.
-	highest, final []uint64
+// groupView is the part of clusterView for several Raft groups. Its slices are by group, and empty
+// with one group. They are replaced and never modified, so a step can keep them.
+type groupView struct {
+	leaders []cluster.Reign // the last leader and term that each has had
+	// These correspond to clusterView's leaderApplied and finalApplied.
+	applied, finalApplied []uint64
 }
 
-// groupsHit is what a step did to the groups.
-type groupsHit struct {
-	before, after []cluster.Reign // as it began, and until steady state or the next step
-	led           []int           // the groups that its nodes led
-	floor, target []uint64        // as in made, for each group
-}
-
-func (g *groupsSeen) note(nodes []loadgen.NodeStatus) {
+func (g *groupView) note(nodes []loadgen.NodeStatus) {
 	if !cluster.Grouped(nodes) {
 		return
 	}
-	now := cluster.Reigns(nodes)
-	for group, reign := range now {
-		if reign.Leader == 0 && group < len(g.reigns) {
-			now[group] = g.reigns[group]
+	leaders := cluster.Reigns(nodes)
+	for group, current := range leaders {
+		if current.Leader == 0 && group < len(g.leaders) {
+			leaders[group] = g.leaders[group]
 		}
 	}
-	if g.reigns = now; cluster.HasLeader(nodes) {
-		g.highest = cluster.Furthest(nodes)
+	g.leaders = leaders
+	if cluster.HasLeader(nodes) {
+		g.applied = cluster.Furthest(nodes)
 	}
 }
 
-// aimAtGroups completes made.aim. Every node leads some groups, so any fault may cause elections.
-func (r *Run) aimAtGroups(m *made, f fault.Fault) {
-	if r.Probe == nil {
-		return
-	}
-	g := &m.groups
-	g.before, g.after = r.groups.reigns, r.groups.reigns
-	for group, reign := range g.before {
-		if slices.Contains(f.Nodes, reign.Leader) {
-			g.led = append(g.led, group)
-		}
-	}
-	m.leader = g.led != nil
-	m.LeaderNotHit = m.LeaderNotHit && !slices.ContainsFunc(g.before, func(reign cluster.Reign) bool { return f.Hits(reign.Leader, r.Roster.Voters()) })
-	m.elects = m.leader && deposes(f)
-	if m.floor > 0 {
-		g.floor = r.groups.highest
-	}
+// pollPeriod is the time between two polls while no election is timed.
+func (g *groupView) pollPeriod() time.Duration {
+	return max(pollPeriod, time.Duration(len(g.leaders))*pollPeriodPerGroup)
 }
 
-// succeeded reports whether each of the groups has a leader of a later term.
-func (g *groupsHit) succeeded(nodes []loadgen.NodeStatus) bool {
-	now := cluster.Reigns(nodes)
-	return !slices.ContainsFunc(g.led, func(group int) bool { return group >= len(now) || now[group].Term <= g.before[group].Term })
+// groupImpact is what a step did to the Raft groups. It is empty with one group.
+type groupImpact struct {
+	// Each group's leader as the step began, and when steady state returned or the next step began.
+	before, after []cluster.Reign
+	led           []int // the groups that the step's nodes led, in ascending order
+	// As in execution, for each group.
+	appliedBefore, appliedAtUndo []uint64
 }
 
-// behind reports whether a node lacks, in some group, what was applied before the step or when it was undone.
-func (g *groupsHit) behind(n loadgen.NodeStatus) error {
-	return cmp.Or(cluster.Reached(n, g.floor), cluster.Reached(n, g.target))
+// allReelected reports whether each group that lost its leader has one of a later term.
+func (g *groupImpact) allReelected(nodes []loadgen.NodeStatus) bool {
+	leaders := cluster.Reigns(nodes)
+	return !slices.ContainsFunc(g.led, func(group int) bool { return group >= len(leaders) || leaders[group].Term <= g.before[group].Term })
 }
 
-// watchGroups follows a poll. A group that is not served keeps the cluster from steady state,
-// however little of the load it gets.
-func (r *Run) watchGroups(nodes []loadgen.NodeStatus) {
-	if r.Probe == nil {
-		return
-	}
-	r.groups.note(nodes)
-	if m := r.last(); m != nil && m.CalmAtS == nil && m.groups.before != nil {
-		m.groups.after = r.groups.reigns
-	}
-	if group, stalled := r.Probe.Stalled(r.within(stalledGroup)); stalled {
-		r.why = cmp.Or(r.why, fmt.Sprintf("group %d acknowledges no writes", group))
-	}
+// isBehind reports whether a node lacks, in some group, what was applied before the step or when it was undone.
+func (g *groupImpact) isBehind(n loadgen.NodeStatus) bool {
+	return cluster.Reached(n, g.appliedBefore) != nil || cluster.Reached(n, g.appliedAtUndo) != nil
 }
 
-// GroupCosts adds each group's outage to the result of Faults, after Cost. The load ended at end.
-func (r *Run) GroupCosts(faults []record.Fault, end time.Duration) {
-	if r.Probe == nil {
-		return
-	}
-	steps := slices.DeleteFunc(slices.Clone(r.made), func(m *made) bool { return !m.isFault() })
-	for i, m := range steps {
+// addGroupOutages completes faults, which are the records of the executions. A fault's period lasts
+// until steady state, or else until the first fault after its undoing, or the end of the load.
+func addGroupOutages(faults []record.Fault, executions []*execution, probe *groupprobe.Probe, end, margin time.Duration) {
+	for i, e := range executions {
 		f := &faults[i]
-		if f.Err != "" || m.groups.before == nil {
+		if f.Err != "" || e.groups.before == nil {
 			continue
 		}
 		period := liveness.Span{From: seconds(f.BegunAtS[0]), To: end}
@@ -110,37 +75,39 @@ func (r *Run) GroupCosts(faults []record.Fault, end time.Duration) {
 		} else if j := slices.IndexFunc(faults[i+1:], follows); j >= 0 {
 			period.To = seconds(faults[i+1+j].BegunAtS[0])
 		}
-		f.Groups = m.groups.outages(r.Probe, period, r.margin())
+		f.Groups = e.groups.outages(probe, period, margin)
 		f.OutageS = max(f.Groups.LongestS, f.Groups.OthersS)
 		f.OutageOpen = f.OutageOpen || f.Groups.Unserved > 0
 	}
 }
 
-func (g *groupsHit) outages(probe *groupprobe.Probe, period liveness.Span, margin time.Duration) *record.GroupOutages {
+// outages summarizes the groups' outages in a period, apart for those that lost their leader and the others.
+func (g *groupImpact) outages(probe *groupprobe.Probe, period liveness.Span, margin time.Duration) *record.GroupOutages {
 	o := &record.GroupOutages{Led: len(g.led)}
 	var ofLed []time.Duration
 	var worst time.Duration
-	bounded := true
+	othersServed := true
 	for group, before := range g.before {
-		_, hit := slices.BinarySearch(g.led, group)
-		outage, open := groupprobe.Outage(probe.Writes(group), period, hit, margin)
+		_, lostLeader := slices.BinarySearch(g.led, group)
+		outage, open := groupprobe.Outage(probe.Writes(group), period, lostLeader, margin)
 		if open {
 			o.Unserved++
 		}
 		if outage > worst {
 			o.Worst, worst = group, outage
 		}
-		if hit {
+		if lostLeader {
 			ofLed = append(ofLed, outage)
 			continue
 		}
-		bounded = bounded && !open
+		othersServed = othersServed && !open
+		o.OthersS = max(o.OthersS, outage.Seconds())
 		o.OthersAtMostS = max(o.OthersAtMostS, outage.Seconds(), groupprobe.AtMost(probe.Writes(group), period).Seconds())
-		if o.OthersS = max(o.OthersS, outage.Seconds()); g.after[group] != before {
+		if g.after[group] != before {
 			o.OtherElections++
 		}
 	}
-	if !bounded {
+	if !othersServed { // an outage that has not ended has no upper bound
 		o.OthersAtMostS = 0
 	}
 	if ofLed != nil {

@@ -122,7 +122,7 @@ func killOneOfSharded(t *testing.T, active int) {
 				select {
 				case <-time.After(time.Second):
 					r.Second(record.Second{Second: i, OK: 1000})
-				case <-r.ended:
+				case <-r.loop.ended:
 					return
 				}
 			}

@@ -68,7 +68,7 @@ func (c *hanging) run(t *testing.T, text string, untimed, busy bool) (*record.Ru
 		r := New(o)
 		r.Start(t.Context(), c.began, 2*time.Second, func() { run.MeasuredS = time.Since(c.began).Seconds() })
 		run.Faults = r.Check(t.Context())
-		e := r.evidence(run, &loadgen.Result{})
+		e := r.evidence.complete(run, &loadgen.Result{})
 		e.Writes = slices.Values([]liveness.Write{{Acknowledged: true}})
 		liveness.Check(e, &run.Proof)
 	})

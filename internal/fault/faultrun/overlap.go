@@ -1,7 +1,6 @@
 package faultrun
 
 import (
-	"slices"
 	"time"
 
 	"raftrig/internal/fault"
@@ -27,37 +26,4 @@ func lastOverlapping(made []*record.Fault, i int, unavailable func(at time.Durat
 		}
 	}
 	return i
-}
-
-// electing yields the faults to which an election would now be attributed, the latest first.
-// An earlier fault is one of them if it was in force when the latest began, unless a step at a
-// later time has hit the leader, or steady state has returned.
-func (r *Run) electing(yield func(*made) bool) {
-	last := r.last()
-	var later *made
-	hit := false
-	for _, m := range slices.Backward(r.made) {
-		if !m.isFault() || m.Err != "" {
-			continue
-		}
-		if m.CalmAtS != nil || hit && !simultaneous(m.step, later.step) {
-			return
-		}
-		inForce := m.since == 0 || m.step.Held && m.UndoneAtS == nil ||
-			m.UndoneAtS != nil && last.BegunAtS[0] > 0 && m.UndoneAtS[0] > last.BegunAtS[0]
-		if m.leader && (m == last || m.elects && inForce) && !yield(m) {
-			return
-		}
-		later, hit = m, hit || m.leader
-	}
-}
-
-// awaitingLeader returns the latest fault whose election has not been seen yet, or nil.
-func (r *Run) awaitingLeader() *made {
-	for m := range r.electing {
-		if m.ElectedS == nil {
-			return m
-		}
-	}
-	return nil
 }

@@ -78,7 +78,7 @@ func TestElectionOfOverlappingSteps(t *testing.T) {
 			if f.ElectedS != nil {
 				got = *f.ElectedS
 			}
-			if f.Err != "" || math.Abs(got-want[i]) > 2*askForLeader.Seconds() {
+			if f.Err != "" || math.Abs(got-want[i]) > 2*electionPollPeriod.Seconds() {
 				t.Errorf("%s: step %d: elected after %v s, want %v; %s", script, i+1, got, want[i], f.Err)
 			}
 		}

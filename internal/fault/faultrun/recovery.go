@@ -3,11 +3,9 @@ package faultrun
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
-	"raftrig/internal/cluster"
 	"raftrig/internal/fault"
 	"raftrig/internal/fault/liveness"
 	"raftrig/loadgen"
@@ -15,101 +13,40 @@ import (
 )
 
 const (
-	// leastCheck is the shortest time that Check waits for a node.
-	leastCheck = 10 * time.Second
-	// maxExtension bounds the further wait for nodes that are starved or still make progress.
-	maxExtension = 3 * time.Minute
-	// judgeEvery spaces the judgments of a wait, each of which reads all the evidence.
-	judgeEvery = time.Second
+	// minRecoveryWait is the shortest time for which a node is awaited after the load.
+	minRecoveryWait = 10 * time.Second
+	// judgePeriod spaces the judgments of a wait, each of which reads all the evidence.
+	judgePeriod = time.Second
 )
 
-// service is the recent history of one node.
-type service struct {
-	outAt   time.Duration // when it was last out of service
-	why     string        // the reason then
-	stable  time.Duration // when it had last been in service for settled
-	seenAt  time.Duration // when it was last in service
-	revived bool          // it was restarted and has not answered since
-	exited  bool          // it has exited and has not answered since
-	joining bool          // it is a new member that has not responded yet
-	leaving bool          // its removal has been requested, after which it may exit
-
-	serving    bool // it was in service at the last poll
-	refusing   bool // it refused the connection then
-	hangs      bool // it neither answered nor refused then
-	leaderless bool // it was last out of service only because no node led
-
-	polls           liveness.Polls
-	groups          groupPolls
-	electionTimeout time.Duration // as it reports it
-	revivedAt       time.Duration // when it was first restarted
-	hung            bool          // it hung until then
-}
-
-// observe updates each node's service with the answers given at a time.
-func (r *Run) observe(at time.Duration, nodes []loadgen.NodeStatus) {
-	var target uint64
-	if m := r.last(); m != nil {
-		target = m.target
-	}
-	leader := loadgen.Leading(nodes)
-	for i := range nodes {
-		s := &r.service[nodes[i].Node-1]
-		s.note(at, r.now(), nodes[i])
-		s.revived = s.revived && nodes[i].Err != nil
-		s.joining = s.joining && nodes[i].Err != nil
-		err := r.inService(nodes[i], leader, target)
-		if s.serving = err == nil; err != nil {
-			s.outAt, s.why, s.leaderless = at, err.Error(), errors.Is(err, cluster.ErrNoLeader)
-			if s.hangs {
-				s.why = "it hung, and neither answered nor refused connections: " + s.why
-			}
-		} else if s.seenAt = at; at-s.outAt >= settled {
-			s.stable = at
-		}
-	}
-}
-
-// inService is cluster.InService, which after an untimed load allows no slack. A node that stopped
-// late is then judged like any other, and the safety check need not wait for a slow one.
-func (r *Run) inService(n loadgen.NodeStatus, leader *loadgen.NodeStatus, target uint64) error {
-	if n.Groups != nil && leader != nil {
-		var behind error
-		if m := r.last(); m != nil {
-			behind = cluster.Reached(n, m.groups.target)
-		}
-		return cmp.Or(cluster.InService(n, leader, 0, 0), behind, cluster.Reached(n, r.groups.final))
-	}
-	if leader != nil && n.Applied < min(r.final, leader.Applied) {
-		return cluster.InService(n, leader, cluster.Progress(*leader), 0)
-	}
-	return cluster.InService(n, leader, target, r.slack())
-}
-
-// unstable lists the nodes that have not been stable in service since a time.
-func (r *Run) unstable(since time.Duration) (nodes []int) {
-	for _, id := range r.Roster.Members() {
-		if r.service[id-1].stable < since && !slices.Contains(r.Down, id) {
-			nodes = append(nodes, id)
-		}
-	}
-	return nodes
-}
-
 // judge returns those of some absent nodes that violate liveness, and those that it is too early to judge.
-type judge func(nodes []int) (violating, undecided []int)
+type judge func(absent []int) (violating, undecided []int)
 
-// CheckRun follows the end of the load. It waits for the script to end and for every node to be back
-// in service, but no longer than CheckLiveness requires, and returns what Faults does. A node that is
-// not back within Limit of the last fault, or that a step could not add or remove, is listed in
-// [record.Fault.Unrecovered]. If ctx ends first, no node is blamed.
-func (r *Run) CheckRun(ctx context.Context, run *record.Run, res *loadgen.Result) []record.Fault {
-	return r.check(ctx, func(nodes []int) (violating, undecided []int) {
-		r.readExits(nil)()
-		e := r.evidence(run, res)
-		for _, id := range r.culprits(nodes) {
-			switch p := e.Absent(id, r.lastPoll()); {
-			case r.service[id-1].serving: // it has just returned
+// recoveryCheck waits for the nodes to return to service after the load, and blames a step for each
+// one that does not. The event loop has ended by then, so it owns the state, and it blocks.
+type recoveryCheck struct {
+	loop      *eventLoop
+	status    *statusClient
+	hosts     *hosts
+	timeline  *timeline
+	limits    *limits
+	roster    *Roster
+	view      *clusterView
+	loss      *dataLoss
+	exits     *exitLog
+	evidence  *evidenceSource
+	restarter *restarter
+	untimed   bool
+}
+
+// byLiveness returns the judge that applies the liveness check.
+func (c *recoveryCheck) byLiveness(run *record.Run, res *loadgen.Result) judge {
+	return func(absent []int) (violating, undecided []int) {
+		c.exits.collect()
+		evidence := c.evidence.complete(run, res)
+		for _, id := range c.culprits(absent) {
+			switch p := evidence.Absent(id, c.view.lastAnswerAt()); {
+			case c.view.node(id).inService: // it has just returned
 				undecided = append(undecided, id)
 			case p.Result == record.Failed:
 				violating = append(violating, id)
@@ -118,119 +55,147 @@ func (r *Run) CheckRun(ctx context.Context, run *record.Run, res *loadgen.Result
 			}
 		}
 		return violating, undecided
-	})
+	}
 }
 
-func (r *Run) check(ctx context.Context, verdict judge) []record.Fault {
-	<-r.ended
-	var last *made
-	for _, m := range r.made {
-		if c := m.Membership; c != nil && c.Failure != "" {
-			id := cmp.Or(m.culprit, c.Added, c.Removed)
-			m.Unrecovered = []record.NodeFailure{{Node: id, Reason: c.Failure, Log: r.Maker.LogTail(ctx, id)}}
-		}
-		if m.isFault() && m.finished() && (last == nil || m.since > last.since) {
-			last = m
-		}
+// run fills in the Unrecovered of the steps.
+func (c *recoveryCheck) run(ctx context.Context, judge judge) {
+	c.blameFailedChanges(ctx)
+	last := c.lastFinished()
+	if last == nil {
+		return
 	}
-	if last == nil || r.endedCalm && (!r.Untimed || r.excused != nil || r.converges(ctx)) {
-		return r.Faults()
+	// Steady state allows some lag, which an untimed run has to see disappear.
+	if c.timeline.endedSteady && (!c.untimed || c.loss.damaged != nil || c.converges(ctx)) {
+		return
 	}
-	// A node that failed for that long under load may look healthy now that it is idle.
-	var failed []int
-	if from := r.asked - r.limit() + settled; from >= last.since {
-		failed = r.unstable(from)
-	}
-	if r.Untimed && failed != nil {
-		r.poll(ctx) // with a longer timeout than under load
-		failed, _ = verdict(failed)
-	} else if len(failed)+len(r.Down) >= len(r.Roster.Members()) { // then the host may just have been slow
-		failed = nil
-	}
+	failed := c.failedUnderLoad(ctx, last, judge)
 	if failed == nil {
-		failed = r.await(ctx, last, verdict)
+		failed = c.await(ctx, last, judge)
 	}
-	r.readExits(nil)()
-	r.blame(ctx, failed, last)
-	if !r.Untimed {
-		r.watchUnrecovered(ctx, failed, verdict)
+	c.exits.collect()
+	c.blame(ctx, failed, last)
+	if !c.untimed {
+		c.watchUntilJudged(ctx, failed, judge)
 	}
-	return r.Faults()
 }
 
-// finished reports whether a fault has been undone, or a membership change has completed.
-func (m *made) finished() bool {
-	return m.UndoneAtS != nil || m.Membership != nil && m.Membership.RedundantS != nil
+func (c *recoveryCheck) blameFailedChanges(ctx context.Context) {
+	for _, e := range c.timeline.executions {
+		if change := e.Membership; change != nil && change.Failure != "" {
+			id := cmp.Or(e.culprit, change.Added, change.Removed)
+			e.Unrecovered = []record.NodeFailure{{Node: id, Reason: change.Failure, Log: c.hosts.maker.LogTail(ctx, id)}}
+		}
+	}
 }
 
-// poll asks the nodes once after the load has ended. It returns nil if ctx ends.
-func (r *Run) poll(ctx context.Context) []loadgen.NodeStatus {
-	short, cancel := context.WithTimeout(ctx, r.within(longTimeout))
-	defer cancel()
-	asked := r.now()
-	nodes := r.status(short)
-	if ctx.Err() != nil {
+// lastFinished returns the fault that was undone or completed last, or nil.
+func (c *recoveryCheck) lastFinished() (last *execution) {
+	for _, e := range c.timeline.faults() {
+		if e.isFinished() && (last == nil || e.overAt > last.overAt) {
+			last = e
+		}
+	}
+	return last
+}
+
+// failedUnderLoad returns the nodes that had their whole time to recover while the load ran, and did
+// not. They may look healthy now that they are idle.
+func (c *recoveryCheck) failedUnderLoad(ctx context.Context, last *execution, judge judge) (failed []int) {
+	if from := c.view.polledAt - c.limits.recovery() + steadyPeriod; from >= last.overAt {
+		failed = c.unstableSince(from)
+	}
+	if c.untimed && failed != nil {
+		c.poll(ctx) // with a longer timeout than under load
+		violating, _ := judge(failed)
+		return violating
+	}
+	if len(failed)+len(c.loss.exempt) >= len(c.roster.Members()) { // then the host may just have been slow
 		return nil
 	}
-	if leader := loadgen.Leading(nodes); leader != nil && r.Untimed {
-		if r.final == 0 && cluster.Grouped(nodes) {
-			r.groups.final = cluster.Furthest(nodes)
+	return failed
+}
+
+// unstableSince lists the nodes that should recover, but have not been stable in service since a time.
+func (c *recoveryCheck) unstableSince(t time.Duration) (nodes []int) {
+	for _, id := range fault.Without(c.roster.Members(), c.loss.exempt) {
+		if c.view.node(id).stableAt < t {
+			nodes = append(nodes, id)
 		}
-		r.final = cmp.Or(r.final, leader.Applied)
 	}
-	r.observe(asked, nodes)
 	return nodes
 }
 
-// converges reports whether all nodes are in service soon after the load.
-func (r *Run) converges(ctx context.Context) bool {
-	lags := func(id int) bool { return !r.service[id-1].serving }
-	for end := r.now() + r.within(leastCheck); r.now() < end; time.Sleep(askForCalm / 4) {
-		if r.poll(ctx) == nil || !slices.ContainsFunc(fault.Without(r.Roster.Members(), r.Down), lags) {
+// poll asks the nodes once. It returns nil if ctx ends.
+func (c *recoveryCheck) poll(ctx context.Context) []loadgen.NodeStatus {
+	at := c.loop.now()
+	nodes := c.status.pollWithin(ctx, c.limits.extend(longPollTimeout))
+	if ctx.Err() != nil {
+		return nil
+	}
+	if c.untimed {
+		c.view.noteFinalState(nodes)
+	}
+	c.view.noteService(at, nodes, c.timeline.lastFault())
+	return nodes
+}
+
+// converges reports whether all nodes are in service soon after the load. It polls often, because each
+// round of a search waits for it.
+func (c *recoveryCheck) converges(ctx context.Context) bool {
+	outOfService := func(id int) bool { return !c.view.node(id).inService }
+	for end := c.loop.now() + c.limits.extend(minRecoveryWait); c.loop.now() < end; time.Sleep(pollPeriod / 4) {
+		if c.poll(ctx) == nil || !slices.ContainsFunc(fault.Without(c.roster.Members(), c.loss.exempt), outOfService) {
 			return true
 		}
 	}
 	return false
 }
 
-// await polls the nodes after the load has ended, and returns those that do not recover.
-func (r *Run) await(ctx context.Context, last *made, verdict judge) (failed []int) {
-	began := r.now()
-	deadline := max(last.since+r.limit(), began+r.within(leastCheck))
-	for i := range r.service {
-		r.service[i].outAt = began
+// await polls the nodes, restarts the silent ones, and returns those that do not recover. An untimed
+// run waits beyond the limit for as long as the judge is undecided.
+func (c *recoveryCheck) await(ctx context.Context, last *execution, judge judge) (failed []int) {
+	began := c.loop.now()
+	deadline := max(last.overAt+c.limits.recovery(), began+c.limits.extend(minRecoveryWait))
+	extendedDeadline := max(deadline, last.overAt+c.limits.recovery()+maxExtension)
+	for i := range c.view.nodes { // each has to be stable anew
+		c.view.nodes[i].outOfServiceAt = began
 	}
-	for judgeAt := deadline; ; time.Sleep(askForCalm) {
-		nodes := r.poll(ctx)
+	for judgeAt := deadline; ; time.Sleep(pollPeriod) {
+		nodes := c.poll(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}
-		if failed = r.unstable(began + settled); failed == nil || r.now() >= deadline && !r.Untimed {
+		failed = c.unstableSince(began + steadyPeriod)
+		if failed == nil || c.loop.now() >= deadline && !c.untimed {
 			return failed
 		}
-		if r.now() >= judgeAt {
-			if violating, undecided := verdict(failed); violating != nil {
+		if c.loop.now() >= judgeAt {
+			violating, undecided := judge(failed)
+			if violating != nil {
 				return violating
-			} else if undecided == nil || r.now() >= max(deadline, last.since+r.limit()+maxExtension) {
+			}
+			if undecided == nil || c.loop.now() >= extendedDeadline {
 				return failed
 			}
-			judgeAt = r.now() + judgeEvery
+			judgeAt = c.loop.now() + judgePeriod
 		}
-		silent := slices.DeleteFunc(failed, func(id int) bool { return loadgen.StatusOf(nodes, id).Err == nil || r.service[id-1].revived })
-		due := r.toRestart(silent, func(int) time.Duration { return last.since }, r.now())
-		last.Restarted = append(last.Restarted, r.restart(due)...)
+		silent := slices.DeleteFunc(failed, func(id int) bool { return loadgen.StatusOf(nodes, id).Err == nil || c.view.node(id).restarted })
+		chosen := c.restarter.choose(silent, func(int) time.Duration { return last.overAt }, c.loop.now())
+		last.Restarted = append(last.Restarted, c.hosts.restart(chosen)...)
 	}
 }
 
-// watchUnrecovered keeps polling until the liveness check can judge the nodes that did not return.
+// watchUntilJudged keeps polling until the liveness check can judge the nodes that did not return.
 // After long faults, with a long election timeout or on a busy host, that takes longer than Limit.
-func (r *Run) watchUnrecovered(ctx context.Context, nodes []int, verdict judge) {
-	for began := r.now(); nodes != nil && r.now()-began < min(r.timing().Allowance(began, r.now()), maxExtension); {
-		if violating, undecided := verdict(nodes); violating != nil || undecided == nil {
+func (c *recoveryCheck) watchUntilJudged(ctx context.Context, failed []int, judge judge) {
+	began := c.loop.now()
+	for failed != nil && c.loop.now()-began < min(c.evidence.timing().Allowance(began, c.loop.now()), maxExtension) {
+		if violating, undecided := judge(failed); violating != nil || undecided == nil {
 			return
 		}
-		for end := r.now() + judgeEvery; r.now() < end; time.Sleep(askForCalm) {
-			if r.poll(ctx) == nil {
+		for end := c.loop.now() + judgePeriod; c.loop.now() < end; time.Sleep(pollPeriod) {
+			if c.poll(ctx) == nil {
 				return
 			}
 		}
@@ -238,34 +203,41 @@ func (r *Run) watchUnrecovered(ctx context.Context, nodes []int, verdict judge) 
 }
 
 // culprits omits the nodes that only lack a quorum, unless all do.
-func (r *Run) culprits(failed []int) []int {
-	leaderless := func(id int) bool { return r.service[id-1].leaderless }
-	if own := slices.DeleteFunc(slices.Clone(failed), leaderless); len(own) > 0 {
+func (c *recoveryCheck) culprits(failed []int) []int {
+	lackedLeader := func(id int) bool { return c.view.node(id).lackedLeader }
+	if own := slices.DeleteFunc(slices.Clone(failed), lackedLeader); len(own) > 0 {
 		return own
 	}
 	return failed
 }
 
-// blame records each failed node with the first fault after which it was never in service, or else
-// with the last that hit it, or else with last.
-func (r *Run) blame(ctx context.Context, failed []int, last *made) {
-	for _, id := range r.culprits(failed) {
-		cause, failure := last, record.NodeFailure{Node: id, Reason: r.service[id-1].why}
-		for _, m := range r.made {
-			if m.finished() && slices.Contains(m.Nodes, id) {
-				if cause = m; m.since > r.service[id-1].seenAt {
-					break
-				}
+// blame records each failed node with the fault that caused its failure.
+func (c *recoveryCheck) blame(ctx context.Context, failed []int, last *execution) {
+	for _, id := range c.culprits(failed) {
+		cause, problem := cmp.Or(c.causeOf(id), last), c.view.node(id).problem
+		failure := record.NodeFailure{Node: id, Reason: problem, Log: c.hosts.maker.LogTail(ctx, id)}
+		for _, e := range c.timeline.executions {
+			if loop := e.SnapshotLoop; loop != nil && loop.Node == id && e.overAt >= cause.overAt {
+				failure.Reason = loop.String() + "; " + problem
 			}
 		}
-		for _, m := range r.made {
-			if loop := m.SnapshotLoop; loop != nil && loop.Node == id && m.since >= cause.since {
-				failure.Reason = loop.String() + "; " + r.service[id-1].why
-			}
-		}
-		failure.Log = r.Maker.LogTail(ctx, id)
 		cause.Unrecovered = append(cause.Unrecovered, failure)
 		// A restart did not bring it back after all.
 		last.Restarted = slices.DeleteFunc(last.Restarted, func(n int) bool { return n == id })
 	}
+}
+
+// causeOf returns the first fault on a node after which it was never in service, or else the last
+// that hit it, or nil.
+func (c *recoveryCheck) causeOf(node int) (cause *execution) {
+	for _, e := range c.timeline.executions {
+		if !e.isFinished() || !slices.Contains(e.Nodes, node) {
+			continue
+		}
+		cause = e
+		if e.overAt > c.view.node(node).inServiceAt {
+			break
+		}
+	}
+	return cause
 }

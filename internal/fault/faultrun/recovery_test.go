@@ -107,8 +107,8 @@ func TestUnrecoveredSparesOthers(t *testing.T) {
 // Every fault that deposes the leader has an election time.
 func TestElectionTime(t *testing.T) {
 	for fault, within := range map[string]time.Duration{
-		"stall-disk leader for 5s": askForLeader, "kill leader for 1s": askForCalm, "pause leader for 1s": askForCalm,
-		"cut leader out for 5s": askForLeader, "slow 1% leader for 5s": askForLeader, "lose 90% leader for 5s": askForLeader,
+		"stall-disk leader for 5s": electionPollPeriod, "kill leader for 1s": pollPeriod, "pause leader for 1s": pollPeriod,
+		"cut leader out for 5s": electionPollPeriod, "slow 1% leader for 5s": electionPollPeriod, "lose 90% leader for 5s": electionPollPeriod,
 	} {
 		_, all, _ := carry(t, "1s "+fault, nil)
 		if e := all[0].ElectedS; e == nil || *e < timeout.Seconds() || *e > (timeout+within).Seconds()+0.001 {
@@ -120,7 +120,7 @@ func TestElectionTime(t *testing.T) {
 // Slow answers, and a node that never answers, do not delay the election time.
 func TestElectionTimeOnSlowNetwork(t *testing.T) {
 	_, all, _ := carry(t, "1s pause leader for 5s", func(o *Options, _ func()) { o.System.(*simulated).slow = 200 * time.Millisecond })
-	if e := all[0].ElectedS; e == nil || *e < timeout.Seconds() || *e > (timeout+leaderTimeout).Seconds()+0.001 {
+	if e := all[0].ElectedS; e == nil || *e < timeout.Seconds() || *e > (timeout+electionPollTimeout).Seconds()+0.001 {
 		t.Errorf("%+v", all[0])
 	}
 }
@@ -139,7 +139,7 @@ func TestElectionTimeWhenAnswersSlowDown(t *testing.T) {
 		c := o.System.(*simulated)
 		c.slow, c.slowFrom = 150*time.Millisecond, 3100*time.Millisecond
 	})
-	if e := all[0].ElectedS; e == nil || *e < timeout.Seconds() || *e > (timeout+leaderTimeout).Seconds()+0.001 {
+	if e := all[0].ElectedS; e == nil || *e < timeout.Seconds() || *e > (timeout+electionPollTimeout).Seconds()+0.001 {
 		t.Errorf("%+v", all[0])
 	}
 }
@@ -160,7 +160,7 @@ func TestStuckNodeIsWatchedUntilItCanBeJudged(t *testing.T) {
 			r := New(Options{Script: script, Maker: c, System: c, Nodes: 3, Rate: 1000})
 			r.Start(t.Context(), c.began, 2*time.Second, func() { run.MeasuredS = time.Since(c.began).Seconds() })
 			r.Check(t.Context())
-			e := r.evidence(run, &loadgen.Result{})
+			e := r.evidence.complete(run, &loadgen.Result{})
 			e.Writes = slices.Values([]liveness.Write{{Acknowledged: true}})
 			if liveness.Check(e, &run.Proof); run.Proof.Recovers.Result != want {
 				t.Errorf("stuck until %v: %+v, want %s", stuckUntil, run.Proof.Recovers, want)

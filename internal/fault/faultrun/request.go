@@ -5,84 +5,77 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"time"
 
 	"raftrig/internal/fault"
 	"raftrig/internal/system/parallel"
 	"raftrig/loadgen"
 )
 
-// transferWait is how long later steps wait for a transfer in a hurried run or during a fault.
-// They never wait for maintenance.
-const transferWait = time.Second
-
-// Supports reports whether a product's loadgen.System has what a kind of step requires of it.
+// Supports reports whether a product's system has what a kind of step requires of it.
 func Supports(system loadgen.System, kind fault.Kind) bool {
-	has := loadgen.CapabilitiesOf(system).Storage
-	return (kind != fault.Compact || has.Compact != nil) && (kind != fault.Defragment || has.Defragment != nil)
+	return supports(loadgen.CapabilitiesOf(system).Storage, kind)
 }
 
-// send carries out a step that is a request to the product.
-func (r *Run) send(f fault.Fault, leader int, impatient bool) error {
-	ctx, cancel := context.WithTimeout(r.running, r.limit())
+func supports(storage loadgen.Storage, kind fault.Kind) bool {
+	return (kind != fault.Compact || storage.Compact != nil) && (kind != fault.Defragment || storage.Defragment != nil)
+}
+
+// requester carries out the steps that are requests to the product: a leadership transfer, or
+// maintenance. It is safe for concurrent use, and its methods block.
+type requester struct {
+	system  loadgen.System
+	can     loadgen.Capabilities
+	loop    *eventLoop
+	limits  *limits
+	running context.Context // ends when the script stops
+	grouped bool            // the cluster has several Raft groups
+}
+
+// send carries out f. leader is 0 if none is known, and giveUpEarly is as for transfer.
+func (r *requester) send(f fault.Fault, leader int, giveUpEarly bool) error {
+	ctx, cancel := context.WithTimeout(r.running, r.limits.recovery())
 	defer cancel()
-	switch {
-	case !Supports(r.System, f.Kind):
+	switch storage := r.can.Storage; {
+	case !supports(storage, f.Kind):
 		return fmt.Errorf("the product cannot %s: %w", f.Kind, errors.ErrUnsupported)
-	case f.Kind == fault.Transfer && r.Probe != nil:
-		return fmt.Errorf("several groups have no single leader: %w", errors.ErrUnsupported)
 	case f.Kind == fault.Compact:
-		return loadgen.CapabilitiesOf(r.System).Storage.Compact(ctx)
-	case f.Kind == fault.Transfer && f.Nodes[0] == leader:
+		return storage.Compact(ctx)
+	case f.Kind == fault.Defragment:
+		return cmp.Or(parallel.Map(f.Nodes, func(id int) error { return storage.Defragment(ctx, id) })...)
+	case r.grouped:
+		return fmt.Errorf("several groups have no single leader: %w", errors.ErrUnsupported)
+	case f.Nodes[0] == leader:
 		return fmt.Errorf("node %d was already the leader", leader)
-	case f.Kind == fault.Transfer:
-		return r.transfer(ctx, leader, f.Nodes[0], impatient)
 	}
-	errs := parallel.Map(f.Nodes, func(id int) error { return loadgen.CapabilitiesOf(r.System).Storage.Defragment(ctx, id) })
-	return cmp.Or(errs...)
+	return r.transfer(ctx, leader, f.Nodes[0], giveUpEarly)
 }
 
 // abandoned is the error of a transfer that the leader began but did not complete.
 type abandoned struct{ error }
 
-// transfer asks the leader, which has just reported its status, to hand over. No product's reply
-// tells a refusal from a failed attempt, but a refusal comes at once, whereas an attempt lasts an
-// election timeout or two.
-func (r *Run) transfer(ctx context.Context, leader, to int, impatient bool) error {
-	direct, limit := loadgen.CapabilitiesOf(r.System).Leadership.RequestTransfer, r.making()
-	if leader == 0 {
-		direct = nil
+// transfer asks the leader, which has just reported its status, to hand over. With giveUpEarly it
+// waits for only a few election timeouts.
+//
+// No product's reply tells a refusal from a failed attempt, but a refusal comes at once, whereas an
+// attempt lasts an election timeout or two.
+func (r *requester) transfer(ctx context.Context, leader, to int, giveUpEarly bool) error {
+	direct := leader != 0 && r.can.Leadership.RequestTransfer != nil
+	timeout, electionTimeout := r.limits.operation(), r.limits.electionTimeout
+	if giveUpEarly && direct {
+		timeout = min(timeout, r.limits.extend(longPollTimeout)+3*electionTimeout)
+	} else if giveUpEarly {
+		timeout = min(timeout, r.limits.extend(attemptTimeout)+2*electionTimeout)
 	}
-	if impatient && direct != nil {
-		limit = r.within(longTimeout) + 3*r.Phase
-	} else if impatient {
-		limit = r.within(attemptTimeout) + 2*r.Phase
-	}
-	ctx, cancel := context.WithTimeout(ctx, min(limit, r.making()))
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if direct == nil { // it may spend all its time on finding the leader
-		return r.System.TransferLeader(ctx, to)
+	if !direct { // this may spend all its time on finding the leader, so its duration proves no attempt
+		return r.system.TransferLeader(ctx, to)
 	}
-	asked := r.now()
-	err := direct(ctx, leader, to)
-	if err == nil || r.now()-asked <= r.Phase/2 || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, loadgen.ErrNotSent) {
+	sentAt := r.loop.now()
+	err := r.can.Leadership.RequestTransfer(ctx, leader, to)
+	refused := r.loop.now()-sentAt <= electionTimeout/2 || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, loadgen.ErrNotSent)
+	if err == nil || refused {
 		return err
 	}
 	return abandoned{err}
-}
-
-// interrupted reports whether a later step has killed a node during its maintenance. The request
-// then fails, although the step was made.
-func (r *Run) interrupted(m *made) bool {
-	kind := m.step.Fault.Kind
-	return Supports(r.System, kind) && slices.ContainsFunc(r.made[slices.Index(r.made, m)+1:], func(x *made) bool {
-		hit := kind == fault.Compact || kind == fault.Defragment && len(fault.Without(m.Nodes, x.Nodes)) < len(m.Nodes)
-		return hit && x.step.Fault.Kind.Kills() && x.Err == "" && x.Nodes != nil
-	})
-}
-
-// requesting reports whether a request is still under way.
-func (r *Run) requesting() bool {
-	return slices.ContainsFunc(r.made, func(m *made) bool { return m.yields > 0 && m.since == 0 })
 }

@@ -31,7 +31,8 @@ func TestAbandonedTransferIsMade(t *testing.T) {
 	} {
 		_, all, _ := carry(t, "1s kill follower for 5s; 2s transfer", func(o *Options, _ func()) {
 			c.simulated = o.System.(*simulated)
-			o.System, o.Phase = c, time.Second
+			o.System = loadgen.Declare(c, loadgen.Capabilities{Leadership: loadgen.Leadership{RequestTransfer: c.RequestTransfer}})
+			o.Phase = time.Second
 		})
 		if f := all[1]; f.Unmade() == made || (f.Abandoned != "") != made || !slices.Equal(f.Nodes, all[0].Nodes) {
 			t.Errorf("%v: %+v", c.err, f)

@@ -1,88 +1,83 @@
 package faultrun
 
 import (
-	"context"
 	"time"
 
 	"raftrig/internal/fault"
-	"raftrig/internal/system/parallel"
 )
 
-// revive restarts the nodes that have not responded since a fault, as an operator would.
-func (r *Run) revive(m *made) {
-	if r.reviving || r.now() >= m.since+r.calmLimit() && r.next == len(r.Script) {
-		return
-	}
-	nodes := r.toRestart(fault.Without(r.Roster.Members(), r.excused), func(id int) time.Duration { return max(m.since, r.well[id-1]) }, r.asked)
+// restarter restarts the nodes that do not respond after a fault, as an operator would, so that the
+// remaining steps can be injected.
+type restarter struct {
+	loop             *eventLoop
+	hosts            *hosts
+	timeline         *timeline
+	limits           *limits
+	roster           *Roster
+	view             *clusterView
+	loss             *dataLoss
+	evidence         *evidenceSource
+	cpu              cpuUsage
+	disturb          func() // poller.disturb
+	durable, untimed bool
+
+	// postponed is how long a restart since the last step has waited for the liveness check.
+	postponed time.Duration
+}
+
+func (r *restarter) noteNewStep() { r.postponed = 0 }
+
+// restartSilentNodes starts to restart the nodes that have been silent for too long since a fault.
+func (r *restarter) restartSilentNodes(after *execution) {
+	silentSince := func(id int) time.Duration { return max(after.overAt, r.view.node(id).respondedAt) }
+	nodes := r.choose(fault.Without(r.roster.Members(), r.loss.damaged), silentSince, r.view.polledAt)
 	if nodes == nil {
 		return
 	}
-	r.reviving = true
-	r.beside(func() func() {
-		restarted := r.restart(nodes)
+	r.view.restarting = true
+	r.loop.spawn(func() func() {
+		restarted := r.hosts.restart(nodes)
 		return func() {
 			for _, id := range nodes {
-				r.well[id-1] = r.now()
+				r.view.node(id).respondedAt = r.loop.now()
 			}
-			r.reviving, m.Restarted = false, append(m.Restarted, restarted...)
-			r.stir()
+			r.view.restarting = false
+			after.Restarted = append(after.Restarted, restarted...)
+			r.disturb()
 		}
 	})
 }
 
-// toRestart selects and marks the nodes that have been silent for too long. Without durable logs
-// it selects one at a time, because the others may have all that was acknowledged.
-func (r *Run) toRestart(nodes []int, silentSince func(id int) time.Duration, now time.Duration) (due []int) {
-	for _, id := range nodes {
+// choose selects and marks the nodes that have been silent for half of the limit for their recovery,
+// which leaves the other half for the restart. Time without a CPU does not count.
+func (r *restarter) choose(candidates []int, silentSince func(id int) time.Duration, now time.Duration) (chosen []int) {
+	patience := r.limits.recovery() / 2
+	for _, id := range candidates {
 		since := silentSince(id)
-		if now-since < r.patience() || now-since-r.starved([]int{id}, since) < r.patience() {
+		overdue := now - since - patience
+		if overdue < 0 || overdue < r.cpu.starved([]int{id}, since, r.loop.now()) {
 			continue
 		}
 		// After an untimed script, a restart would only destroy the evidence.
-		if r.Untimed && r.next == len(r.Script) && r.Durable && !r.timing().Damaged(r.Roster.Members()) {
+		if r.untimed && len(r.timeline.remaining()) == 0 && r.durable && !r.evidence.timing().Damaged(r.roster.Members()) {
 			break
 		}
-		if late := now - since - r.patience(); late < maxExtension && r.undecided(id, since, now) {
-			r.postponed = max(r.postponed, late)
+		if overdue < maxExtension && r.isUndecided(id, since, now) {
+			r.postponed = max(r.postponed, overdue)
 			continue
 		}
-		if r.service[id-1].revived, due = true, append(due, id); !r.Durable {
+		r.view.node(id).restarted = true
+		chosen = append(chosen, id)
+		if !r.durable { // one at a time, because only the others may have all that was acknowledged
 			break
 		}
 	}
-	return due
+	return chosen
 }
 
-// undecided reports whether the liveness check must watch a silent node for longer. A restart
+// isUndecided reports whether the liveness check must watch a silent node for longer. A restart
 // before then would excuse a hang.
-func (r *Run) undecided(node int, since, now time.Duration) bool {
-	e := r.timing()
-	return now-since < e.Allowance(since, now) && !e.Damaged([]int{node})
-}
-
-// restart restarts nodes together, and returns those for which that succeeded.
-func (r *Run) restart(nodes []int) (restarted []int) {
-	within := func(f func(context.Context) error) error {
-		ctx, cancel := context.WithTimeout(context.Background(), r.making())
-		defer cancel()
-		return f(ctx)
-	}
-	errs := parallel.Map(nodes, func(node int) error {
-		return within(func(ctx context.Context) error {
-			undo, err := r.Maker.Begin(ctx, fault.Fault{Kind: fault.Restart, Nodes: []int{node}})
-			if err != nil {
-				return err
-			}
-			return within(undo)
-		})
-	})
-	for i, node := range nodes {
-		if errs[i] == nil {
-			restarted = append(restarted, node)
-		}
-	}
-	if len(restarted) > 0 && r.Form != nil {
-		_ = within(r.Form) // or it is not calm, and says why
-	}
-	return restarted
+func (r *restarter) isUndecided(node int, silentSince, now time.Duration) bool {
+	e := r.evidence.timing()
+	return now-silentSince < e.Allowance(silentSince, now) && !e.Damaged([]int{node})
 }

@@ -193,7 +193,7 @@ func carryAfter(t *testing.T, warmup time.Duration, text string, change func(o *
 				select {
 				case <-time.After(time.Until(c.began.Add(time.Duration(i+1) * time.Second))):
 					r.Second(row)
-				case <-r.ended:
+				case <-r.loop.ended:
 					return
 				}
 			}
@@ -242,7 +242,7 @@ func TestRun(t *testing.T) {
 	if f.ElectedS == nil || f.CaughtUpS == nil || f.CalmAtS == nil {
 		t.Fatalf("%+v", f)
 	}
-	if e := *f.ElectedS; e < timeout.Seconds() || e > timeout.Seconds()+askForLeader.Seconds()+0.001 {
+	if e := *f.ElectedS; e < timeout.Seconds() || e > timeout.Seconds()+electionPollPeriod.Seconds()+0.001 {
 		t.Errorf("elected after %v", e)
 	}
 	if calm := *f.CalmAtS; calm < 19 || calm > 19.2 {

@@ -16,59 +16,80 @@ const loopSnapshots = 3
 // Raft groups installed them, and each may require its own.
 func looping(streak, groups int) bool { return streak > (loopSnapshots-1)*max(1, groups) }
 
-// installs follows the snapshots that each node installs.
-type installs map[int]*installed
+// snapshotLog attributes the snapshots that nodes install to steps, and detects a snapshot loop, in
+// which a node needs the next snapshot as soon as it has installed one.
+type snapshotLog struct {
+	timeline *timeline
+	limits   *limits
 
-type installed struct {
-	count    uint64        // as the node last reported it
-	silent   bool          // it did not respond to the last poll
-	streak   int           // since it last kept up with the leader
-	first    time.Duration // when the streak began
-	behindAt time.Duration // when it was last behind, or installed one
+	nodes map[int]*installs // of those that have answered or were started
 }
 
-// restarted notes that a node's process counts from 0.
-func (s installs) restarted(node int) { s[node] = new(installed) }
+// installs counts one node's snapshots.
+type installs struct {
+	count       uint64        // as the node last reported it
+	silent      bool          // it did not answer the last poll
+	streak      int           // how many it has installed since it last kept up with the leader
+	streakStart time.Duration // when it installed the first of them
+	behindAt    time.Duration // when it was last behind, or installed one
+}
 
-// countSnapshots attributes newly installed snapshots to the current step, and detects a loop.
-func (r *Run) countSnapshots(at time.Duration, nodes []loadgen.NodeStatus, leader *loadgen.NodeStatus) {
+// noteStart notes that a node has a new process, which counts from 0.
+func (l *snapshotLog) noteStart(node int) { l.nodes[node] = new(installs) }
+
+// notePoll takes the answers to a poll that began at a time.
+func (l *snapshotLog) notePoll(at time.Duration, nodes []loadgen.NodeStatus) {
+	leader := loadgen.Leading(nodes)
 	for _, n := range nodes {
-		s := r.installs[n.Node]
-		if s == nil && n.Err == nil {
-			r.installs[n.Node] = &installed{count: n.SnapshotsInstalled}
+		switch known := l.nodes[n.Node]; {
+		case known == nil && n.Err == nil:
+			l.nodes[n.Node] = &installs{count: n.SnapshotsInstalled}
+		case known == nil:
+		case n.Err != nil:
+			known.behindAt, known.silent = at, true
+		default:
+			fresh := known.update(n.SnapshotsInstalled)
+			if fresh > 0 || leader == nil || cluster.Progress(n)+l.limits.allowedLag() < cluster.Progress(*leader) {
+				known.behindAt = at
+			} else if at-known.behindAt >= steadyPeriod {
+				known.streak = 0
+			}
+			if fresh > 0 {
+				l.attribute(at, n, fresh)
+			}
 		}
-		if s == nil {
-			continue
-		}
-		if n.Err != nil {
-			s.behindAt, s.silent = at, true
-			continue
-		}
-		if n.SnapshotsInstalled < s.count && s.silent { // it has restarted; otherwise polls have overlapped
-			s.count = 0
-		}
-		fresh := int(max(n.SnapshotsInstalled, s.count) - s.count)
-		s.count, s.silent = s.count+uint64(fresh), false
-		if fresh > 0 || leader == nil || cluster.Progress(n)+r.slack() < cluster.Progress(*leader) {
-			s.behindAt = at
-		} else if at-s.behindAt >= settled {
-			s.streak = 0
-		}
-		m := r.last()
-		if c := r.changing; c != nil && c.Membership != nil && c.Membership.Added == n.Node {
-			m = c
-		}
-		if fresh == 0 || m == nil {
-			continue
-		}
-		if s.streak == 0 {
-			s.first = at
-		}
-		s.streak += fresh
-		m.SnapshotsInstalled += fresh
-		r.events = append(r.events, record.Event{AtS: at.Seconds(), Kind: record.Snapshot, Node: n.Node, Text: "installed from the leader"})
-		if looping(s.streak, len(n.Groups)) && (m.SnapshotLoop == nil || s.streak > m.SnapshotLoop.Snapshots) {
-			m.SnapshotLoop = &record.SnapshotLoop{Node: n.Node, Snapshots: s.streak, SpanS: (at - s.first).Seconds()}
-		}
+	}
+}
+
+// update takes the count that the node reports, and returns how many snapshots are new.
+func (i *installs) update(reported uint64) (fresh int) {
+	// A lower count after silence means a restart. Without silence, two polls have overlapped.
+	if reported < i.count && i.silent {
+		i.count = 0
+	}
+	latest := max(reported, i.count)
+	fresh = int(latest - i.count)
+	i.count, i.silent = latest, false
+	return fresh
+}
+
+// attribute adds a node's new snapshots to the change that is adding it, or else to the last fault.
+func (l *snapshotLog) attribute(at time.Duration, n loadgen.NodeStatus, fresh int) {
+	cause := l.timeline.lastFault()
+	if c := l.timeline.change; c != nil && c.Membership != nil && c.Membership.Added == n.Node {
+		cause = c
+	}
+	if cause == nil {
+		return
+	}
+	known := l.nodes[n.Node]
+	if known.streak == 0 {
+		known.streakStart = at
+	}
+	known.streak += fresh
+	cause.SnapshotsInstalled += fresh
+	l.timeline.events = append(l.timeline.events, record.Event{AtS: at.Seconds(), Kind: record.Snapshot, Node: n.Node, Text: "installed from the leader"})
+	if looping(known.streak, len(n.Groups)) && (cause.SnapshotLoop == nil || known.streak > cause.SnapshotLoop.Snapshots) {
+		cause.SnapshotLoop = &record.SnapshotLoop{Node: n.Node, Snapshots: known.streak, SpanS: (at - known.streakStart).Seconds()}
 	}
 }

@@ -25,7 +25,7 @@ func Spikes(run *record.Run, endings []loadgen.Ending) {
 		first = min(first, seconds(f.BegunAtS[0]))
 	}
 	var baseline time.Duration
-	if usual := between(due, first-before, first); len(usual) >= fewest {
+	if usual := between(due, first-baselinePeriod, first); len(usual) >= fewest {
 		p, _ := percentileOfAll(99, usual, 0) // unknown if it is among the unacknowledged
 		baseline = time.Duration(math.Round(1e3 * p.US))
 	}

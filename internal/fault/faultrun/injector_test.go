@@ -26,6 +26,11 @@ func (sluggish) Defragment(context.Context, int) error {
 	return errors.New("connection reset")
 }
 
+func makeSluggish(o *Options, _ func()) {
+	c := sluggish{o.System.(*simulated)}
+	o.System = loadgen.Declare(c, loadgen.Capabilities{Storage: loadgen.Storage{Defragment: c.Defragment}})
+}
+
 func errorsOf(all []record.Fault) (text string) {
 	for _, f := range all {
 		text += strings.TrimPrefix(f.Err, "not made: ") + "|"
@@ -35,7 +40,7 @@ func errorsOf(all []record.Fault) (text string) {
 
 func TestRequestsDoNotHoldUpTheScript(t *testing.T) {
 	c, all, _ := carryAfter(t, 0, "3s transfer; 5s defragment 3; +0s defragment 2; +100ms kill 2 for 1s; +0s compact; calm pause 3 for 1s",
-		func(o *Options, _ func()) { o.System = sluggish{o.System.(*simulated)} })
+		makeSluggish)
 	if got := errorsOf(all); got != "context deadline exceeded|connection reset|||the product cannot compact: unsupported operation||" {
 		t.Error(got)
 	}
@@ -46,7 +51,7 @@ func TestRequestsDoNotHoldUpTheScript(t *testing.T) {
 
 func TestMeasuredTransferHoldsUpTheScript(t *testing.T) {
 	for script, waits := range map[string]bool{"1s pause 3 for 1s; 3s transfer; +0s pause 2 for 1s": true, "1s pause 3; 3s transfer; +0s pause 2 for 1s; +0s heal": false} {
-		_, all, _ := carry(t, script, func(o *Options, _ func()) { o.System = sluggish{o.System.(*simulated)} })
+		_, all, _ := carry(t, script, makeSluggish)
 		if (all[2].BegunAtS[0] >= all[1].BegunAtS[1]) != waits {
 			t.Errorf("%q: %+v", script, all)
 		}
@@ -122,12 +127,11 @@ func TestDenseScriptEndsPromptly(t *testing.T) {
 func TestSaturatedClusterCountsAsServing(t *testing.T) {
 	for ok, want := range map[int64]time.Duration{500: 0, 1000: 2 * time.Second} {
 		r := New(Options{})
-		r.Second(record.Second{Offered: 1000, OK: ok, Dropped: 1000 - ok})
-		(<-r.news)()
-		r.made = []*made{{}}
-		r.Second(record.Second{Second: 1, Offered: 1000, OK: 500, Dropped: 500})
-		if (<-r.news)(); r.unserved != want {
-			t.Errorf("%d of 1000 before the fault: unserved until %v", ok, r.unserved)
+		r.load.note(record.Second{Offered: 1000, OK: ok, Dropped: 1000 - ok})
+		r.timeline.executions = []*execution{{}}
+		r.load.note(record.Second{Second: 1, Offered: 1000, OK: 500, Dropped: 500})
+		if r.load.degraded != want {
+			t.Errorf("%d of 1000 before the fault: degraded until %v, want %v", ok, r.load.degraded, want)
 		}
 	}
 }

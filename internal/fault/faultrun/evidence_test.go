@@ -26,9 +26,9 @@ func TestStepAsEvidence(t *testing.T) {
 		"change":          {fault.Add, record.Fault{Membership: &record.Membership{}}, 2 * s, 0},
 		"failed change":   {fault.Add, record.Fault{Membership: &record.Membership{Failure: "x"}}, liveness.Forever, 0},
 	} {
-		m := &made{Fault: c.result, step: fault.Step{Fault: fault.Fault{Kind: c.kind}}}
+		m := &execution{Fault: c.result, step: fault.Step{Fault: fault.Fault{Kind: c.kind}}}
 		m.Nodes, m.BegunAtS = []int{1}, [2]float64{1, 2}
-		if got, ok := new(Run).asStep(m); !ok || got.From != s || got.To != c.until || got.Certain.To != c.certain {
+		if got, ok := m.asEvidence(0); !ok || got.From != s || got.To != c.until || got.Certain.To != c.certain {
 			t.Errorf("%s: %+v, %t", name, got, ok)
 		}
 	}
