@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/text/hint"
@@ -55,29 +56,17 @@ func (c *call) env() []string {
 	return append(option.Strings(c.vars), c.origins().Env(), OwnEnv(c.own...), builtEnv+"="+c.Folder, hint.ProductEnv+"="+c.Argument())
 }
 
-// slowVerbs of fleet may be silent for seconds, and show no progress of their own.
-var slowVerbs = map[string]string{"push": "copying the programs of", "start": "starting", "stop": "stopping"}
-
-func (c *call) fleet(s Streams, args ...string) error {
-	// A leased cluster ends with this process, so its client is interrupted and writes its record.
-	leased := c.held != nil
-	s.outlives = s.outlives && !leased
-	if doing := slowVerbs[args[0]]; doing != "" {
-		var end func()
-		s, end = s.waiting(doing + " " + c.Name)
-		defer end()
-	}
-	return s.run(c.ctx, command{argv: append([]string{c.Bin("fleet")}, args...), dir: c.Root, env: c.env(), cleansUp: leased || args[0] != "client", lease: c.held})
+// hosts returns the product's hosts, of which each request takes its usual ones.
+func (c *call) hosts() hosts {
+	return hosts{root: c.Root, product: c.Name, env: c.env(), reporter: control.Reporter{Origins: c.origins()}, lease: c.held}
 }
 
-// nodes runs a verb of fleet on the selected nodes.
-func (c *call) nodes(s Streams, verb string, args ...string) error {
-	return c.fleet(s, slices.Concat([]string{verb, "-product", c.Name}, c.options.Args(option.NODES), args)...)
-}
+// nodes returns the hosts that NODES selects.
+func (c *call) nodes() hosts { return c.hosts().only(control.Selection(c.options.Text(option.NODES))) }
 
 // everywhere runs a program on every node.
 func (c *call) everywhere(argv ...string) error {
-	return c.fleet(c.aside(), append([]string{"exec", "-product", c.Name, "-nodes", "all", "--"}, argv...)...)
+	return c.hosts().only(control.AllNodes).exec(c.ctx, c.Streams, argv...)
 }
 
 func (c *call) printf(format string, args ...any) {

@@ -17,8 +17,9 @@ func (c *call) cleanMemory() error {
 	if left := c.desc.Server.Leftovers; err == nil && left != nil {
 		err = c.everywhere(append([]string{"rm", "-rf"}, left...)...)
 	}
-	if left := c.desc.Sidecar.Leftovers; err == nil && left != nil {
-		err = c.beside(c.aside(), "exec", append([]string{"--", "rm", "-rf"}, left...)...)
+	sidecar, hasSidecar := c.sidecar()
+	if left := c.desc.Sidecar.Leftovers; err == nil && hasSidecar && left != nil {
+		err = sidecar.exec(c.ctx, c.Streams, append([]string{"rm", "-rf"}, left...)...)
 	}
 	return err
 }

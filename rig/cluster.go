@@ -4,29 +4,31 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"raftrig/internal/cluster"
+	"raftrig/internal/fleet"
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/option"
 )
 
 // push copies the programs to the hosts that lack them.
 func (c *call) push() error {
-	if err := c.pushTo(c.aside(), c.options.OrDefault(option.NODES), c.desc.Server.Files...); err != nil {
+	if err := c.pushTo(c.aside(), control.Selection(c.options.OrDefault(option.NODES)), c.desc.Server.Files...); err != nil {
 		return err
 	}
-	return c.pushTo(c.aside(), "client", c.desc.Client.Files...)
+	return c.pushTo(c.aside(), control.Clients, c.desc.Client.Files...)
 }
 
-func (c *call) pushTo(s Streams, nodes string, files ...string) error {
+func (c *call) pushTo(s Streams, nodes control.Selection, files ...string) error {
 	if err := c.checkLogin(); err != nil {
 		return err
 	}
-	args := append([]string{"push", "-product", c.Name, "-nodes", nodes}, files...)
-	_, err := c.once(strings.Join(append(args, c.options.Text(option.CLUSTER), c.options.Text(option.CLIENTS)), "\x00"), func() (string, error) { return "", c.fleet(s, args...) })
+	key := append([]string{"push", string(nodes), c.options.Text(option.CLUSTER), c.options.Text(option.CLIENTS)}, files...)
+	_, err := c.once(strings.Join(key, "\x00"), func() (string, error) { return "", c.hosts().only(nodes).push(c.ctx, s, files) })
 	return err
 }
 
@@ -94,35 +96,24 @@ func (c *call) startThen(s Streams, ready ...string) error {
 	if note := c.desc.Server.StartNote; note != "" {
 		c.note("%s", note)
 	}
-	args := c.desc.Server.StartFlags
-	if name := c.desc.Sidecar.Name; name != "" {
-		args = slices.Concat(args, []string{"-beside", name})
-	}
 	data := c.dataOf(server)
 	if setup != nil {
 		server = c.takeEnvironment(server, setup)
-		file, err := c.writeSetup(setup)
-		defer os.Remove(file)
-		if err != nil {
-			return err
+	}
+	return c.nodes().start(c.ctx, s, c.desc.Server.StartFlags, func(r *control.StartRequest) {
+		r.Command, r.Setup, r.Options = server, setup, c.serverOptions()
+		r.Data, r.Sidecar = cmp.Or(data, r.Data), cmp.Or(c.desc.Sidecar.Name, r.Sidecar)
+		if len(ready) > 0 {
+			r.Ready = append([]string{c.desc.Client.Program}, ready...)
 		}
-		s, args = s.aside(), slices.Concat(args, []string{"-setup", file})
-	}
-	// A node on empty data seldom fails once it has its port, and the wait for a leader notices that too.
-	if port := c.desc.Server.PortText; c.options.Has(fresh) && len(ready) > 0 && c.builtIn() && port != "" {
-		args = slices.Concat(args, []string{"-port", port})
-	}
-	if data != "" {
-		args = slices.Concat(args, []string{"-data", data})
-	}
-	if data := c.desc.Server.Data; c.lists(ifMarked+data) && !c.options.Has(fresh) {
-		args = slices.Concat(args, []string{"-claim", data})
-	}
-	args = slices.Concat(args, []string{"-options", c.serverOptions(), "--"}, server)
-	if len(ready) > 0 {
-		args = slices.Concat(args, []string{"--", c.desc.Client.Program}, ready)
-	}
-	return c.nodes(s, "start", args...)
+		// A node on empty data seldom fails once it has its port, and the wait for a leader notices that too.
+		if c.options.Has(fresh) && len(ready) > 0 && c.builtIn() {
+			r.Port = cmp.Or(c.desc.Server.Port, r.Port)
+		}
+		if c.lists(ifMarked+c.desc.Server.Data) && !c.options.Has(fresh) {
+			r.Claim = c.desc.Server.Data
+		}
+	})
 }
 
 // dataOf returns the data folder in a server's command, or "" if its log is in memory.
@@ -136,27 +127,25 @@ func (c *call) dataOf(server []string) string {
 }
 
 func (c *call) stop() error {
-	var args []string
-	if c.options.Has(again) {
-		args = []string{"-again"}
-	} else if c.disposable() {
-		args = []string{"-timeout", "1s"}
+	request := control.StopRequest{KeepSize: c.options.Has(again), Last: c.leaderLast()}
+	if !request.KeepSize && c.disposable() {
+		request.Grace = time.Second
 	}
-	err := c.nodes(c.aside(), "stop", append(args, c.leaderLast()...)...)
+	err := c.nodes().stop(c.ctx, c.Streams, request)
 	if !c.options.Has(option.NODES) { // otherwise the remaining nodes need it
 		err = cmp.Or(err, c.stopBeside())
 	}
 	if after := c.desc.Server.AfterStop; err == nil && after != nil {
-		err = c.fleet(c.aside(), append([]string{"exec", "-product", c.Name, "-nodes", c.options.OrDefault(option.NODES), "--"}, after...)...)
+		err = c.hosts().only(control.Selection(c.options.OrDefault(option.NODES))).exec(c.ctx, c.Streams, after...)
 	}
 	return err
 }
 
-// leaderLast returns the flag that stops the leader after its followers, if it would otherwise try for
-// seconds to hand over to nodes that are ending. A cluster that names no leader in time stops all at once.
-func (c *call) leaderLast() []string {
+// leaderLast returns the leader if it must stop after its followers, because it would otherwise try for
+// seconds to hand over to nodes that are ending. It is 0 if not, or if the cluster names no leader in time.
+func (c *call) leaderLast() int {
 	if !c.desc.Server.HandsOver || c.existing() || c.options.Has(option.NODES) || len(c.liveNodes()) < 2 {
-		return nil
+		return 0
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, cluster.AskTimeout)
 	defer cancel()
@@ -164,10 +153,10 @@ func (c *call) leaderLast() []string {
 	probe.ctx = ctx
 	for _, n := range probe.answers() {
 		if n.Leads {
-			return []string{"-last", strconv.Itoa(n.Node)}
+			return n.Node
 		}
 	}
-	return nil
+	return 0
 }
 
 // disposable reports whether a stop need not wait for a clean shutdown, because all that the nodes
@@ -186,27 +175,40 @@ func (c *call) stopAll() error {
 	return p.Step(c.ctx, c.aside(), "stop")
 }
 
-// beside runs a verb of fleet for the process that the product keeps on the client's
-// host, if it has one.
-func (c *call) beside(s Streams, verb string, args ...string) error {
-	name := c.desc.Sidecar.Name
-	if name == "" {
-		return nil
-	}
-	return c.fleet(s, append([]string{verb, "-product", name, "-nodes", "client"}, args...)...)
+// sidecar returns the hosts of the process that the product keeps beside its clients, if it has one.
+func (c *call) sidecar() (_ hosts, ok bool) {
+	return c.hosts().of(c.desc.Sidecar.Name).only(control.Clients), c.desc.Sidecar.Name != ""
 }
 
 func (c *call) startBeside() error {
-	return c.beside(c.quiet(), "start", append([]string{"--"}, c.desc.Sidecar.Command...)...)
+	sidecar, ok := c.sidecar()
+	if !ok {
+		return nil
+	}
+	return sidecar.start(c.ctx, c.quiet(), nil, func(r *control.StartRequest) { r.Command = c.desc.Sidecar.Command })
 }
 
-func (c *call) stopBeside() error { return c.beside(c.quiet(), "stop") }
+func (c *call) stopBeside() error {
+	sidecar, ok := c.sidecar()
+	if !ok {
+		return nil
+	}
+	return sidecar.stop(c.ctx, c.quiet(), control.StopRequest{})
+}
+
+// logLines is how many lines of each log are shown. A negative N shows all.
+func (c *call) logLines() int {
+	lines, _ := strconv.Atoi(c.options.OrDefault(option.N)) // the option's row has checked it
+	return lines
+}
 
 func (c *call) logsBeside() error {
-	if name := c.desc.Sidecar.Name; name != "" {
-		c.printf("%s:\n", name)
+	sidecar, ok := c.sidecar()
+	if !ok {
+		return nil
 	}
-	return c.beside(c.aside(), "logs", c.options.Args(option.N)...)
+	c.printf("%s:\n", sidecar.product)
+	return sidecar.logs(c.ctx, c.Streams, c.logLines())
 }
 
 func (c *call) logs() error {
@@ -215,7 +217,21 @@ func (c *call) logs() error {
 			return err
 		}
 	}
-	return c.nodes(c.Streams, "logs", c.options.Args(option.N)...)
+	return c.nodes().logs(c.ctx, c.Streams, c.logLines())
+}
+
+func (c *call) signal() error {
+	return c.nodes().do(c.ctx, c.Streams, func(nodes control.Controller) error {
+		sig, err := fleet.ParseSignal(c.options.Text(option.SIG))
+		if err != nil {
+			return UsageError{Err: err}
+		}
+		return nodes.Signal(c.ctx, sig)
+	})
+}
+
+func (c *call) pull() error {
+	return c.hosts().of("").do(c.ctx, c.Streams, func(client control.Controller) error { return client.Pull(c.ctx, c.out()) })
 }
 
 func (c *call) status() error {
@@ -223,11 +239,12 @@ func (c *call) status() error {
 		return c.answer("status", "-json")
 	}
 	if !c.options.On(option.FOREIGN) && !c.existing() {
-		if err := c.pushTo(c.quiet(), "all", c.Bin("fleet")); err != nil {
+		if err := c.pushTo(c.quiet(), control.AllNodes, c.Bin("fleet")); err != nil {
 			return err
 		}
 		// Status 1 means that a node is down, which the client explains.
-		if err := c.nodes(c.aside(), "status"); err != nil && err != ExitError(1) {
+		err := c.nodes().do(c.ctx, c.Streams, func(nodes control.Controller) error { return nodes.PrintStatus(c.ctx) })
+		if err != nil && err != ExitError(1) {
 			return err
 		}
 	}
@@ -236,17 +253,22 @@ func (c *call) status() error {
 
 // query runs a verb of the client that is about the cluster.
 func (c *call) query(verb string, args ...string) error {
-	return c.onClient(nil, slices.Concat([]string{verb}, c.desc.Client.ClusterFlags, args))
+	return c.onClient(slices.Concat([]string{verb}, c.desc.Client.ClusterFlags, args))
 }
 
-// onClient runs the client on its host, to which it is pushed first.
-func (c *call) onClient(fleetFlags, args []string) error {
-	if err := c.pushTo(c.quiet(), "client", c.desc.Client.Files...); err != nil {
+// onClient runs the client on its host, to which it is pushed first. It then fetches the files
+// that the client has written to the paths in pull.
+func (c *call) onClient(args []string, pull ...string) error {
+	if err := c.pushTo(c.quiet(), control.Clients, c.desc.Client.Files...); err != nil {
 		return err
 	}
 	streams := c.Streams
 	if slices.Contains(args, resultFlag) {
 		streams = c.ToResult()
 	}
-	return c.fleet(streams, slices.Concat([]string{"client", "-product", c.Name}, fleetFlags, []string{"--", c.desc.Client.Program}, args)...)
+	return c.hosts().client(c.ctx, streams, control.ClientRequest{
+		Command: append([]string{c.desc.Client.Program}, args...),
+		Pull:    pull,
+		Leased:  pull != nil && c.options.Has(fresh),
+	})
 }

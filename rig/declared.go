@@ -3,8 +3,6 @@ package rig
 import (
 	"cmp"
 	"crypto/sha256"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -158,17 +156,4 @@ func (c *call) programHash() string {
 		}
 	}
 	return fmt.Sprintf("%.8x", sum.Sum(nil))
-}
-
-// writeSetup returns a file for fleet start, because anyone can read its arguments. The caller removes it.
-func (c *call) writeSetup(s *launch.Setup) (string, error) {
-	dir := c.runFolder()
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return "", err
-	}
-	f, err := os.CreateTemp(dir, "setup-")
-	if err != nil {
-		return "", err
-	}
-	return f.Name(), errors.Join(json.NewEncoder(f).Encode(s), f.Close())
 }

@@ -9,30 +9,28 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/internal/fault"
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/host/diskctl"
 	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
 )
 
-// faultDisks returns the flags of fleet alone, and the default of DURABLE, that FAULTS requires.
-func (c *call) faultDisks() (flags []string, durable string, err error) {
+// faultDisks returns the kind of private fleet, and the default of DURABLE, that FAULTS requires.
+func (c *call) faultDisks() (private control.AloneRequest, durable string, err error) {
 	script := c.Script(c.options)
 	for _, kind := range []fault.Kind{fault.PowerOff, fault.Corrupt} {
 		if script.Has(kind) && c.movesData() {
-			return nil, "", exit.Usagef("FAULTS: %s requires a log on the temporary disks of local nodes: remove the servers' own data directory or configuration file", kind)
+			return private, "", exit.Usagef("FAULTS: %s requires a log on the temporary disks of local nodes: remove the servers' own data directory or configuration file", kind)
 		}
 		if script.Has(kind) && (c.options.Has(option.DATA_DIR) || c.options.Text(option.DURABLE) == "memory") {
-			return nil, "", exit.Usagef("FAULTS: %s requires a log on the temporary disks of local nodes: remove DATA_DIR and DURABLE=memory", kind)
+			return private, "", exit.Usagef("FAULTS: %s requires a log on the temporary disks of local nodes: remove DATA_DIR and DURABLE=memory", kind)
 		}
 	}
 	if script.Has(fault.PowerOff) {
-		return []string{"-power-disks"}, "synced", nil
+		return control.AloneRequest{PowerDisks: true}, "synced", nil
 	}
 	// Otherwise a single node keeps the host's disk, whose syncs are real.
-	if c.searches() || c.options.Has(option.FAIL_ON) {
-		flags = []string{"-single"}
-	}
-	return flags, "written", nil
+	return control.AloneRequest{Single: c.searches() || c.options.Has(option.FAIL_ON)}, "written", nil
 }
 
 // removeDisks unmounts the disk that NODE_DISK or a private fleet has made of each local node's

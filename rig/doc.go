@@ -24,7 +24,8 @@
 //     killed. If the lease is killed too, the next command that takes the turn (turn.go) cleans up.
 //   - Only a client on the user's command line starts a temporary cluster. A plan's runs never do.
 //   - A cluster keeps its size until stop, because another CLUSTER would address part of it.
-//   - The client always runs through "fleet client", so one code path serves every kind of fleet.
+//   - Requests to the nodes are calls of internal/fleet/control, through the type hosts (fleet.go). For a
+//     client it returns the program to run, so one code path serves every kind of fleet.
 //   - With FORMAT=json, all output goes to the standard error, except that of the one program that
 //     is given Streams.Result. A command that has a result is listed in option.Results.
 //   - start passes the servers' options to fleet, which keeps them for cluster.options of each record.

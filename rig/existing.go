@@ -24,9 +24,9 @@ func (c *call) diagnose() error {
 	args := slices.Concat([]string{"diagnose"}, c.desc.Client.ClusterFlags, []string{"-machines", "{machines}"}, c.options.Args(option.MEASURE), c.IfJSON(resultFlag))
 	args = append(args, c.options.Args(option.RATE, option.SIZE)...)
 	if !foreign {
-		return c.onClient(nil, args)
+		return c.onClient(args)
 	}
-	return c.onClient([]string{"-pull", c.out()}, append(args, "-foreign", "-out", c.out()))
+	return c.onClient(append(args, "-foreign", "-out", c.out()), c.out())
 }
 
 // cleanup has the client remove what runs have written.

@@ -30,7 +30,7 @@ func (c *call) faults() error {
 	if script := c.Script(c.options); script.Has(fault.Transfer) && !script.IsDefault() && c.desc.Capabilities.NoTransfer {
 		return exit.Usagef("FAULTS: %s cannot transfer its leadership: remove that step, or pause the leader instead", c.Name)
 	}
-	disks, durable, err := c.faultDisks()
+	private, durable, err := c.faultDisks()
 	if err != nil {
 		return err
 	}
@@ -58,14 +58,14 @@ func (c *call) faults() error {
 	if c.Product, err = c.WithOwn(options[len(c.vars):]...); err != nil {
 		return err
 	}
-	return c.inNamespaces(slices.Concat([]string{"alone"}, disks, []string{"--"}), "inject", options)
+	return c.inNamespaces(private.Args(), "inject", options)
 }
 
 // inNamespaces has a verb of fleet create them, and run one of the product's steps there.
 func (c *call) inNamespaces(verb []string, step string, options []string) error {
 	streams, format := c.formatThroughMake(c.options.Command())
 	raftrig := []string{c.Bin("raftrig"), "make", "-root", c.Root, "-folder", c.Folder, "-goals", "none", step}
-	return c.fleet(streams, slices.Concat(verb, raftrig, options, format)...)
+	return c.hosts().isolated(c.ctx, streams, slices.Concat(verb, raftrig, options, format))
 }
 
 // inject is faults inside its namespaces.

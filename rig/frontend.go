@@ -35,7 +35,7 @@ func (c *call) conformance() error {
 	if err := c.checkConformance(); err != nil {
 		return err
 	}
-	return c.onClient(nil, slices.Concat([]string{"conformance", "-hosts", "{peers}"}, c.options.Args(option.RULES), c.IfJSON(resultFlag), c.desc.Client.Flags))
+	return c.onClient(slices.Concat([]string{"conformance", "-hosts", "{peers}"}, c.options.Args(option.RULES), c.IfJSON(resultFlag), c.desc.Client.Flags))
 }
 
 // connecting commands use the running cluster's client port.

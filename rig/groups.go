@@ -112,7 +112,7 @@ func (c *call) hostRooms() map[string]hostRoom {
 		return rooms
 	}
 	var out bytes.Buffer
-	_ = c.fleet(Streams{Stdout: &out}, "exec", "--", "sh", "-c", roomScript)
+	_ = c.hosts().of("").exec(c.ctx, Streams{Stdout: &out}, "sh", "-c", roomScript)
 	for _, m := range roomRE.FindAllStringSubmatch(out.String(), -1) {
 		kib, _ := strconv.ParseInt(m[2], 10, 64)
 		files, _ := strconv.ParseInt(m[3], 10, 64)

@@ -1,95 +1,62 @@
 package rig
 
 import (
-	"cmp"
+	"context"
 	"fmt"
-	"io"
-	"os"
-	"os/exec"
-	"slices"
-	"strings"
-	"sync"
 	"sync/atomic"
-	"syscall"
-	"time"
 
-	"raftrig/internal/option"
+	"raftrig/internal/fleet/control"
 )
 
-// lease is a running "fleet lease". It stops a cluster when this process closes its pipe
-// or is killed, and each host does the same when it loses its ssh connection.
+// lease ties a temporary cluster to this process. Its methods accept nil, for any other cluster.
 type lease struct {
-	pipe  io.WriteCloser
-	ended chan struct{}
-	err   error // why it ended; valid once ended is closed
-	// reported is set once a run has failed with err.
+	held    *control.Lease
+	product string
+	// reported is set once a run has failed because the lease was lost.
 	reported atomic.Bool
 }
 
-// lease returns when all hosts have accepted it. They remove the folders at its end.
-func (c *call) lease(t *turn, folders []string) (*lease, error) {
-	args := []string{"lease", "-product", c.Name, "-marker", c.frontendMarker(), "-pending", c.turnFile()}
-	if name := c.desc.Sidecar.Name; name != "" {
-		args = append(args, "-beside", name)
+// takeLease returns when all hosts have accepted it.
+func (h hosts) takeLease(ctx context.Context, request control.LeaseRequest) (*lease, error) {
+	held, err := control.TakeLease(ctx, h.target(Streams{}), request)
+	switch {
+	case err == nil:
+		return &lease{held: held, product: h.product}, nil
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
 	}
-	cmd := exec.Command(c.Bin("fleet"), slices.Concat(args, []string{"--"}, folders, []string{"--"}, c.desc.Server.AfterStop)...)
-	cmd.Dir, cmd.Env = c.Root, slices.Concat(option.Environ(), c.env(), []string{"PWD=" + c.Root})
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // it must outlive this process group
-	cmd.ExtraFiles = []*os.File{t.addresses}
-	cmd.WaitDelay = time.Second
-	held, complaint := make(chan struct{}), ""
-	accepted := sync.OnceFunc(func() { close(held) })
-	cmd.Stdout = &Lines{Line: func(string) { accepted() }}
-	cmd.Stderr = &Lines{Line: func(line string) { complaint = cmp.Or(complaint, strings.TrimPrefix(line, "fleet: ")) }}
-	pipe, err := cmd.StdinPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
-		return nil, err
-	}
-	l := &lease{pipe: pipe, ended: make(chan struct{})}
-	go func() {
-		_ = cmd.Wait() // its complaint has the cause
-		complaint = cmp.Or(complaint, "fleet lease exited unexpectedly")
-		l.err = fmt.Errorf("lost control of the %s cluster, so its hosts stop it: %s", c.Name, complaint)
-		close(l.ended)
-	}()
-	select {
-	case <-held:
-		return l, nil
-	case <-l.ended:
-		return nil, fmt.Errorf("the %s cluster was not started: %s", c.Name, complaint)
-	case <-c.ctx.Done():
-		l.end()
-		return nil, c.ctx.Err()
-	}
+	return nil, fmt.Errorf("the %s cluster was not started: %w", h.product, err)
 }
 
-// outlast keeps the nodes for a program that uses them, in case this process is killed. The
-// program can then end as after Ctrl-C, instead of waiting for the nodes and blaming them.
+// lease takes one on the product's cluster. The hosts remove the folders at its end.
+func (c *call) lease(t *turn, folders []string) (*lease, error) {
+	return c.hosts().takeLease(c.ctx, control.LeaseRequest{
+		Sidecar:   c.desc.Sidecar.Name,
+		AfterStop: c.desc.Server.AfterStop,
+		Remove:    folders,
+		Marker:    c.frontendMarker(),
+		Pending:   c.turnFile(),
+		Lock:      t.addresses,
+	})
+}
+
+// outlast keeps the nodes for a program that uses them, in case this process is killed.
 func (l *lease) outlast(pid int) {
 	if l != nil {
-		fmt.Fprintln(l.pipe, pid) // lost reports a lease that has ended
+		l.held.Outlast(pid)
 	}
 }
 
-// lost returns an error if the lease has ended. A nil lease never does.
+// lost returns an error if the lease has ended.
 func (l *lease) lost() error {
-	if l == nil {
+	if l == nil || l.held.Err() == nil {
 		return nil
 	}
-	select {
-	case <-l.ended:
-		return l.err
-	default:
-		return nil
-	}
+	return fmt.Errorf("lost control of the %s cluster, so its hosts stop it: %w", l.product, l.held.Err())
 }
 
 func (l *lease) end() {
 	if l != nil {
-		l.pipe.Close()
-		<-l.ended
+		l.held.End()
 	}
 }

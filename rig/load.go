@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"raftrig/internal/fault"
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/option"
 )
 
@@ -22,7 +23,7 @@ func (c *call) client() error {
 	if asJSON {
 		pushing = c.quiet()
 	}
-	if err := c.pushTo(pushing, "client", slices.Concat(c.desc.Client.Files, files)...); err != nil {
+	if err := c.pushTo(pushing, control.Clients, slices.Concat(c.desc.Client.Files, files)...); err != nil {
 		return err
 	}
 	_ = c.current() // it only warns: a single run may well be of the old build
@@ -40,14 +41,11 @@ func (c *call) client() error {
 		args = append(args, "-full-summary")
 	}
 	args = slices.Concat(args, c.options.Args(option.DURABLE, option.RAFT_GROUPS, option.APPLY))
-	pull := []string{"-pull", c.out()}
+	pull := []string{c.out()}
 	if prefix := c.options.Text(option.HDR_OUT); prefix != "" {
-		pull = append(pull, "-pull", prefix)
+		pull = append(pull, prefix)
 	}
-	if c.options.Has(fresh) {
-		pull = append(pull, "-leased")
-	}
-	return c.onClient(pull, slices.Concat(args, c.IfJSON(resultFlag), strings.Fields(c.options.Text(option.FLAGS)), knobs))
+	return c.onClient(slices.Concat(args, c.IfJSON(resultFlag), strings.Fields(c.options.Text(option.FLAGS)), knobs), pull...)
 }
 
 // current fails if a node runs a program that has been rebuilt since its start.
@@ -55,7 +53,7 @@ func (c *call) current() error {
 	if c.existing() || c.options.Has(fresh) { // a plan checks the build in each record
 		return nil
 	}
-	return c.fleet(c.aside(), "status", "-current", "-product", c.Name)
+	return c.hosts().do(c.ctx, c.Streams, func(nodes control.Controller) error { return nodes.CheckCurrent(c.ctx) })
 }
 
 func (c *call) verify() error {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"raftrig/internal/system/wait"
@@ -17,19 +16,18 @@ func (p *Product) Pause(ctx context.Context, node int, d time.Duration) (time.Du
 	if err != nil {
 		return 0, err
 	}
-	var said Capture
-	c, err := p.call(ctx, said.Streams(nil))
+	c, err := p.call(ctx, Streams{})
 	if err != nil {
 		return 0, err
 	}
 	if c.hooked("signal") {
 		return p.pauseBySignals(ctx, d)
 	}
-	if err := c.nodes(c.Streams, "signal", "-for", d.String(), "STOP"); err != nil {
-		return 0, said.Explain(err)
+	paused, err := c.nodes().silent().Pause(ctx, d)
+	if err != nil {
+		return 0, err
 	}
-	line := strings.TrimSpace(said.Stdout.String()) // it ends with the length of the pause
-	return time.ParseDuration(line[strings.LastIndexByte(line, ' ')+1:])
+	return paused[0], nil
 }
 
 // pauseBySignals is for a Makefile that has its own signal. The pause includes that command's time.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/option"
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/system/exit"
@@ -204,11 +205,13 @@ func (p *Product) PrecheckClient(ctx context.Context, s Streams, command string,
 
 // askCheck returns the client's refusal of arguments. Other failures are left to the command itself.
 func (c *call) askCheck(args []string) error {
-	check := []string{"client", "-product", c.Name, "--", c.desc.Client.Program, "check"}
+	check := func(s Streams, args ...string) error {
+		return c.hosts().client(c.ctx, s, control.ClientRequest{Command: append([]string{c.desc.Client.Program, "check"}, args...)})
+	}
 	var said Capture
-	err := c.fleet(said.Streams(nil), slices.Concat(check, c.desc.Client.ClusterFlags, args)...)
+	err := check(said.Streams(nil), slices.Concat(c.desc.Client.ClusterFlags, args)...)
 	// If even its help fails, the refusal is fleet's.
-	if !errors.Is(err, ExitError(2)) || c.fleet(Streams{}, append(check, "-help")...) != nil {
+	if !errors.Is(err, ExitError(2)) || check(Streams{}, "-help") != nil {
 		return nil
 	}
 	_, reason, _ := strings.Cut(said.Message, ": ") // after the program's name

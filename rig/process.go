@@ -10,20 +10,17 @@ import (
 	"os/exec"
 	"os/signal"
 	"regexp"
-	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
-	"raftrig/internal/option"
+	"raftrig/internal/host/proc"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/system/envargs"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/interrupt"
 	"raftrig/internal/system/parent"
-	"raftrig/internal/text/secret"
 )
 
 // Streams connect a command to its user. Output without a writer is discarded.
@@ -76,6 +73,10 @@ type command struct {
 	argv []string
 	dir  string
 	env  []string // beside this process's
+	// environ, if set, is the whole environment instead.
+	environ []string
+	// netns is the name of its network namespace, or "" for that of this process.
+	netns string
 	// cleansUp means that the program stops what it has started. It gets SIGTERM
 	// instead of SIGKILL when this process is killed.
 	cleansUp bool
@@ -85,6 +86,13 @@ type command struct {
 
 // run returns when the program has ended. When ctx ends, the program is interrupted.
 func (s Streams) run(ctx context.Context, c command) error {
+	// A program starts in the namespace of the thread that starts it, and its parent-death signal
+	// follows that thread.
+	_, err := proc.InNetns(c.netns, func() (any, error) { return nil, s.runOnThread(ctx, c) })
+	return err
+}
+
+func (s Streams) runOnThread(ctx context.Context, c command) error {
 	path, err := exec.LookPath(c.argv[0])
 	if errors.Is(err, exec.ErrNotFound) {
 		return fmt.Errorf("%s is not on the PATH: install it (raftrig doctor lists what is missing)", c.argv[0])
@@ -92,7 +100,10 @@ func (s Streams) run(ctx context.Context, c command) error {
 	if err != nil {
 		return err
 	}
-	env := slices.Concat(option.Environ(), secret.Environ(), c.env, []string{"PWD=" + c.dir})
+	env := c.environ
+	if env == nil {
+		env = environ(c.dir, c.env)
+	}
 	if c.argv[0] == "make" {
 		shown, flags := hideAssignments(c.argv)
 		c.argv, env = shown, append(env, flags...)
@@ -100,7 +111,7 @@ func (s Streams) run(ctx context.Context, c command) error {
 	c.argv, env = envargs.Hide(c.argv, env)
 	cmd := exec.Command(path, c.argv[1:]...)
 	cmd.Dir, cmd.Env = c.dir, env
-	if s.Last && s.Result == nil && ctx.Err() == nil && !terminal.Owned() {
+	if s.Last && s.Result == nil && ctx.Err() == nil && !terminal.Owned() && !proc.HasChildren() {
 		if err := os.Chdir(c.dir); err != nil {
 			return err
 		}
@@ -118,8 +129,6 @@ func (s Streams) run(ctx context.Context, c command) error {
 		cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	}
 	cmd.WaitDelay = 10 * time.Second // for descendants that keep the pipes open
-	runtime.LockOSThread()           // Pdeathsig follows the thread
-	defer runtime.UnlockOSThread()
 	if err := ctx.Err(); err != nil {
 		return err
 	}

@@ -137,12 +137,10 @@ func (c *call) liveNodes() []wire.Status {
 	return slices.DeleteFunc(nodes, func(n wire.Status) bool { return n.Node <= 0 || !n.Alive() })
 }
 
-// processes returns the state of the nodes whose hosts answer, or false if fleet lists none.
+// processes returns the state of the nodes whose hosts answer, or false if the hosts could not be asked.
 func (c *call) processes() (nodes []wire.Status, ok bool) {
-	var said Capture
-	_ = c.fleet(said.Streams(nil), "status", "-product", c.Name, "-json") // it fails if a node is down
-	err := json.Unmarshal(said.Stdout.Bytes(), &nodes)
-	return nodes, err == nil
+	nodes, err := c.hosts().silent().Status(c.ctx)
+	return nodes, c.ctx.Err() == nil && (err == nil || fleet.NodeErrors(err) != nil)
 }
 
 // Watch runs the client once on the running cluster, and returns the record and its path. again is

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/host/netem"
 	"raftrig/internal/option"
 	"raftrig/internal/system/osfile"
@@ -121,6 +122,6 @@ func (c *call) loadsWith(options, knobs, given []string) bool {
 		}
 		options = nil // the Makefile passes it on
 	}
-	return c.pushTo(c.quiet(), "client", c.desc.Client.Files...) == nil &&
+	return c.pushTo(c.quiet(), control.Clients, c.desc.Client.Files...) == nil &&
 		with.askCheck(slices.Concat(strings.Fields(c.options.Text(option.FLAGS)), options, given, []string{"MODE=open", "RATE=100"})) == nil
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/host/wire"
 	"raftrig/internal/option"
 	"raftrig/internal/system/osfile"
@@ -165,7 +166,7 @@ func (c *call) unstarted() (bool, error) {
 		return false, nil
 	}
 	// A host with the agent of another release may not have answered.
-	if err := c.pushTo(c.quiet(), "all", c.Bin("fleet")); err != nil {
+	if err := c.pushTo(c.quiet(), control.AllNodes, c.Bin("fleet")); err != nil {
 		return false, err
 	}
 	nodes, _ := c.processes()

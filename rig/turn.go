@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/host/wire"
 	"raftrig/internal/text/hint"
 )
@@ -98,14 +99,9 @@ func (c *call) takeTurn(wait bool) (*turn, error) {
 
 // turnName is the same for all commands whose first node has the same product and address.
 func (c *call) turnName() string {
-	first, _ := c.once("hosts", func() (string, error) { // the command itself reports a bad inventory
-		var said Capture
-		err := c.fleet(said.Streams(nil), "hosts", "-nodes", "1")
-		return said.Stdout.String(), err
-	})
 	where := c.Root
-	if words := strings.Fields(first); len(words) == 1 {
-		where = words[0]
+	if addresses, err := c.hosts().of("").silent().Hosts(false); err == nil { // the command itself reports a bad inventory
+		where = addresses[0]
 	}
 	return fmt.Sprintf("@raftrig-%x", sha256.Sum256([]byte(c.Name+" "+where)))
 }
@@ -189,7 +185,7 @@ func (c *call) removeLeft(t *turn) error {
 		return nil
 	}
 	c.notef("removing the temporary %s cluster of an aborted run", c.Name)
-	if err := left.pushTo(c.quiet(), "all", c.Bin("fleet")); err != nil {
+	if err := left.pushTo(c.quiet(), control.AllNodes, c.Bin("fleet")); err != nil {
 		return err
 	}
 	l, err := left.lease(t, aborted.Folders)
@@ -197,7 +193,7 @@ func (c *call) removeLeft(t *turn) error {
 		return err
 	}
 	if l.end(); c.hasTemporary() {
-		return LeftError{c.Name, l.err}
+		return LeftError{c.Name, l.lost()}
 	}
 	return nil
 }

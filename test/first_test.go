@@ -3,6 +3,7 @@ package test
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"raftrig/internal/fleet"
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/fleet/fleettest"
 	"raftrig/internal/system/capability"
 	"raftrig/internal/testkit/short"
@@ -212,7 +214,9 @@ func newEmptyFleet(t *testing.T, nodes int, overSSH bool) *emptyFleet {
 	f.link("bin", "sweep/published")
 	t.Cleanup(func() {
 		if t.Failed() {
-			f.fleet(nil, "stop", "-product", "hashiraft")
+			if err := f.hashiraftNodes().Stop(context.Background(), control.StopRequest{}); err != nil {
+				t.Error(err)
+			}
 		}
 		f.disconnect()
 	})

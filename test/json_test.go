@@ -131,7 +131,8 @@ func TestEveryResultIsAskedForAsJSON(t *testing.T) {
 	r.write("bin/fleet", `#!/bin/sh
 case "$*" in *FORMAT=json* | *-json*) echo '{"asked": true}';; *) echo text;; esac
 `+asBuilt, 0o755)
-	for _, name := range []string{"raftrig", "hashiraft-client", "hashiraft-server", "common-client"} {
+	r.useDryRaftrig()
+	for _, name := range []string{"hashiraft-client", "hashiraft-server", "common-client"} {
 		if err := os.Symlink(filepath.Join(programs, name), r.path("bin/"+name)); err != nil {
 			t.Fatal(err)
 		}

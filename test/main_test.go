@@ -11,12 +11,18 @@ import (
 	"testing"
 )
 
+// scratch is a folder for what several tests share.
+var scratch string
+
 func TestMain(m *testing.M) {
+	var err error
+	scratch, err = os.MkdirTemp("", "raftrig-test-")
 	// These tests mostly wait, and together they are the longest job of the suite.
-	if err := errors.Join(flag.Set("test.parallel", fmt.Sprint(runtime.NumCPU()+1)), os.Chdir("..")); err != nil {
+	if err := errors.Join(err, flag.Set("test.parallel", fmt.Sprint(runtime.NumCPU()+1)), os.Chdir("..")); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+	defer os.RemoveAll(scratch)
 	m.Run()
 }
 

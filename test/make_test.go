@@ -3,6 +3,7 @@ package test
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
@@ -237,17 +238,16 @@ func (r *root) load(variables ...string) {
 	}
 }
 
-// nodes says in which state the nodes have to be.
+// nodes says in which states the first nodes have to be, as regular expressions.
 func (r *root) nodes(want ...string) {
 	r.t.Helper()
-	var pattern string
-	for i, state := range want {
-		pattern += fmt.Sprintf("^%d .* %s \n", i+1, state)
+	statuses, err := r.hashiraftNodes().Status(context.Background())
+	var got []string
+	for _, status := range statuses {
+		got = append(got, string(status.State))
 	}
-	cmd := exec.Command(r.path("bin/fleet"), "status", "-product", "hashiraft")
-	cmd.Dir = r.dir
-	if out, _ := cmd.Output(); !regexp.MustCompile("(?m)" + strings.ReplaceAll(pattern, "\n", ".*\n")).Match(out) {
-		r.t.Errorf("want %v:\n%s", want, out)
+	if !regexp.MustCompile(`^` + strings.Join(want, " ") + `\b`).MatchString(strings.Join(got, " ")) {
+		r.t.Errorf("the nodes are %v (%v), want %v", got, err, want)
 	}
 }
 

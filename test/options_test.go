@@ -2,15 +2,40 @@ package test
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 )
 
-// newDryRoot is a root with the real raftrig, in which every program that would run
+// dryRaftrig builds raftrig with a script in place of its fleet, and returns the program's path.
+var dryRaftrig = sync.OnceValues(func() (string, error) {
+	program := filepath.Join(scratch, "raftrig")
+	build := exec.Command("go", "build", "-trimpath", "-o", program, "./test/dryrig")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0") // as make does, so that it reuses those packages
+	if out, err := build.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("%w: %s", err, out)
+	}
+	return program, nil
+})
+
+// useDryRaftrig makes that the root's bin/raftrig.
+func (r *root) useDryRaftrig() {
+	r.t.Helper()
+	program, err := dryRaftrig()
+	if err == nil {
+		err = os.Symlink(program, r.path("bin/raftrig"))
+	}
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// newDryRoot is a root with raftrig's commands, in which every program that would run
 // something prints its arguments instead, each in brackets.
 func newDryRoot(t *testing.T, inventory string) *root {
 	t.Helper()
@@ -22,7 +47,7 @@ func newDryRoot(t *testing.T, inventory string) *root {
 	r.link()
 	r.write("bin/fleet", "#!/bin/sh\nprintf fleet; printf ' [%s]' \"$@\"; echo\n"+asBuilt, 0o755)
 	r.write("scripts/built.sh", "#!/bin/sh\n", 0o755) // it would take these for the user's
-	err = os.Symlink(filepath.Join(here, "bin/raftrig"), r.path("bin/raftrig"))
+	r.useDryRaftrig()
 	for _, product := range []string{"hashiraft", "dragonboat", "etcd", "nats", "aeron", "braft", "openraft", "mine"} {
 		err = errors.Join(err, os.Symlink(filepath.Join(here, "bin/hashiraft-client"), r.path("bin/"+product+"-client")))
 	}

@@ -49,7 +49,6 @@ var secretSteps = map[string][]secretStep{
 	"cluster": {
 		{"etcd up status leader client verify logs N=-1 THREADS=2" + shortLoad + etcdSecret, `(?s)` + maskedSetting + `.*logging in with REDACTED`},
 		{"etcd status FORMAT=json", maskedSetting},
-		{"fleet status -product etcd -json", maskedSetting},
 		{"etcd start ELECTION_TIMEOUT=500ms|SERVER_FLAGS=--discovery-password " + marked + "x", `without "REDACTED"`},
 		{"etcd stop up SERVER_FLAGS=--no-such-password=" + marked, "exited during startup|died"},
 	},

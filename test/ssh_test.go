@@ -1,33 +1,43 @@
 package test
 
 import (
+	"context"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"raftrig/internal/fleet"
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/fleet/fleettest"
+	"raftrig/internal/host/inventory"
+	"raftrig/internal/host/proc"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/testkit/noise"
 	"raftrig/record"
 )
 
-// fleet runs bin/fleet with further environment variables. It must succeed.
-func (r *root) fleet(env []string, args ...string) {
-	cmd := exec.Command("bin/fleet", args...)
-	cmd.Dir, cmd.Env = r.dir, slices.Concat(os.Environ(), r.env, env)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		r.t.Errorf("%v: %s", err, out)
-	}
+// hashiraftNodes returns the target of requests to them. env has further environment variables.
+func (r *root) hashiraftNodes(env ...string) control.Target {
+	return control.Target{Root: r.dir, Product: "hashiraft", Env: proc.Environment{Vars: slices.Concat(os.Environ(), r.env, env), Dir: r.dir}}
 }
 
 // disconnect closes the shared ssh connections. The rounds of a search keep theirs in a TMPDIR of their own.
 func (r *root) disconnect() {
-	r.fleet(nil, "disconnect")
-	r.fleet([]string{"TMPDIR=/dev/shm"}, "disconnect")
+	for _, env := range []proc.Environment{r.hashiraftNodes().Env, r.hashiraftNodes("TMPDIR=/dev/shm").Env} {
+		inv, err := inventory.LoadWith(r.path(".env"), env.Getenv)
+		var hosts *fleet.Fleet
+		if err == nil {
+			hosts, err = fleet.OpenIn(env, inv, r.dir, "run")
+		}
+		if err == nil {
+			err = hosts.Disconnect(context.Background())
+		}
+		if err != nil {
+			r.t.Errorf("disconnect: %v", err)
+		}
+	}
 }
 
 // The whole way of a product over ssh, on hosts that have nothing in common: on

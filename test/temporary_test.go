@@ -6,13 +6,14 @@ import (
 	"maps"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
+	"raftrig/internal/host/wire"
 	"raftrig/internal/system/capability"
 	"raftrig/record"
 )
@@ -141,26 +142,22 @@ func TestPauseEndsWithoutSSH(t *testing.T) {
 	f := newEmptyFleet(t, 1, true)
 	f.raftrig(0, "", "fleet", "start", "-product", "hashiraft", "--", "sleep", "600")
 	defer f.raftrig(0, "", "fleet", "stop", "-product", "hashiraft")
-	fleet := func(verb string, args ...string) *exec.Cmd {
-		cmd, _ := f.command()
-		cmd.Path, cmd.Dir, cmd.Stdout = f.path("bin/fleet"), f.dir, nil
-		cmd.Args = append([]string{"fleet", verb, "-product", "hashiraft"}, args...)
-		return cmd
-	}
-	becomes := func(state string) {
-		if !eventually(func() bool { out, _ := fleet("status").Output(); return strings.Contains(string(out), state) }) {
+	node := f.hashiraftNodes()
+	becomes := func(state wire.State) {
+		if !eventually(func() bool { got, _ := node.Status(t.Context()); return len(got) == 1 && got[0].State == state }) {
 			t.Errorf("the node is not %s", state)
 		}
 	}
-	pause := fleet("signal", "-for", "1h", "STOP")
-	if err := pause.Start(); err != nil {
-		t.Fatal(err)
-	}
-	becomes("stopped")
+	paused := make(chan error)
+	go func() {
+		_, err := node.Pause(t.Context(), time.Hour)
+		paused <- err
+	}()
+	becomes(wire.Stopped)
 	restore := f.sshd.Outage(t)
-	if pause.Wait() == nil {
+	if <-paused == nil {
 		t.Error("a pause that was cut short succeeded")
 	}
 	restore()
-	becomes("running")
+	becomes(wire.Running)
 }

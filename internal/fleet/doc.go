@@ -8,6 +8,8 @@
 // of a client. Each verb runs on all selected nodes in parallel, keeps what the
 // others gave when one fails, and names the node that failed ([NodeError]).
 //
+// Commands do not use these verbs directly. Package control combines them into whole requests.
+//
 // The work is done by internal packages, whose imports point one way:
 //
 //	inventory   .env, cluster sizes and placeholders

@@ -20,6 +20,7 @@ import (
 	"raftrig/internal/fault"
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/host/output"
+	"raftrig/internal/host/supervisor"
 	"raftrig/internal/host/wire"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/system/parallel"
@@ -100,15 +101,12 @@ type ClientRun struct {
 	Leased bool
 }
 
-// RunClient runs a client in the root on the client's host, waits for its end,
-// brings its files back, and gives its exit status. With TRANSPORT=local this
-// process becomes the client instead, and RunClient does not return unless that
-// fails: the client then has the terminal, and nothing runs beside it.
-func (f *Fleet) RunClient(ctx context.Context, c ClientRun) (exit int, err error) {
-	if len(c.Argv) == 0 {
-		return 0, errors.New("client: no command")
+// clientRequest fills in the placeholders that only the fleet can answer.
+func (f *Fleet) clientRequest(ctx context.Context, command []string) (wire.Request, error) {
+	if len(command) == 0 {
+		return wire.Request{}, errors.New("client: no command")
 	}
-	argv := slices.Clone(c.Argv)
+	argv := slices.Clone(command)
 	for i, arg := range argv {
 		switch {
 		case arg == "{uptime}":
@@ -119,11 +117,28 @@ func (f *Fleet) RunClient(ctx context.Context, c ClientRun) (exit int, err error
 			argv[i] = f.machines(ctx)
 		}
 	}
-	req := wire.Request{Verb: "run", Command: wire.Command{Argv: argv, Env: f.ports(ctx).env()}, Signal: unix.SIGINT, Grace: clientGrace, Stdout: c.Stdout, Stderr: c.Stderr, Signals: c.Signals}
-	if f.ssh == nil {
-		req.Inv, req.Node = f.inv, f.Client()
-		return 0, f.here.Become(req)
+	return wire.Request{Verb: "run", Inv: f.inv, Node: f.Client(), Command: wire.Command{Argv: argv, Env: f.ports(ctx).env()}}, nil
+}
+
+// LocalClient resolves a client's command for TRANSPORT=local, with the placeholders of ClientRun.
+// The caller runs it, so that it can have the terminal, and nothing runs beside it.
+func (f *Fleet) LocalClient(ctx context.Context, argv []string) (supervisor.Program, error) {
+	req, err := f.clientRequest(ctx, argv)
+	if err != nil {
+		return supervisor.Program{}, err
 	}
+	return f.here.Prepare(req)
+}
+
+// RunClient runs a client over ssh, in the root on the client's host. It waits for its end,
+// brings its files back, and gives its exit status.
+func (f *Fleet) RunClient(ctx context.Context, c ClientRun) (exit int, err error) {
+	req, err := f.clientRequest(ctx, c.Argv)
+	if err != nil {
+		return 0, err
+	}
+	req.Signal, req.Grace, req.Signals = unix.SIGINT, clientGrace, c.Signals
+	req.Stdout, req.Stderr = c.Stdout, c.Stderr
 	var owed *receipt
 	if req.Paths, req.Leased = c.Pull, c.Leased; len(c.Pull) > 0 {
 		if owed, err = f.newReceipt(ctx, c.Pull); err != nil {

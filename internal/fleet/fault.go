@@ -14,7 +14,6 @@ import (
 	"raftrig/internal/host/wire"
 	"raftrig/internal/system/capability"
 	"raftrig/internal/system/parallel"
-	"raftrig/internal/text/hint"
 )
 
 // Faults makes faults on the fleet's nodes. Each is held by a process on the node's
@@ -83,7 +82,7 @@ func (m maker) lacksOnHosts(ctx context.Context, kind fault.Kind) string {
 		return err.Error()
 	}
 	if kind.ChangesMembers() && launch.Argv == nil {
-		return "a cluster that this version of raftrig has started: run " + hint.Command("restart")
+		return "a cluster that this version of raftrig has started: run " + inv.Product.Command("restart")
 	}
 	if kind == fault.Return && launch.Data == "" {
 		return "DURABLE=written or synced"

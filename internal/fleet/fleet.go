@@ -52,6 +52,7 @@ type Fleet struct {
 	Last int
 
 	inv  inventory.Inventory
+	env  proc.Environment
 	root string
 	here *agent.Host    // does the work when it is this host's
 	ssh  *ssh.Transport // has other hosts do it; nil with TRANSPORT=local
@@ -61,13 +62,18 @@ type Fleet struct {
 // dir the run directory of one product, below the root of each host where it is
 // relative; start creates it.
 func Open(inv inventory.Inventory, root, dir string) (*Fleet, error) {
-	f := &Fleet{Nodes: inv.MemberNodes(), inv: inv, root: root}
+	return OpenIn(proc.Environment{}, inv, root, dir)
+}
+
+// OpenIn is Open for a command whose programs inherit env.
+func OpenIn(env proc.Environment, inv inventory.Inventory, root, dir string) (*Fleet, error) {
+	f := &Fleet{Nodes: inv.MemberNodes(), inv: inv, env: env, root: root}
 	var err error
 	if inv.Transport == inventory.TransportSSH {
-		f.ssh, err = ssh.New(inv, root, dir)
+		f.ssh, err = ssh.New(env, inv, root, dir)
 	} else {
 		if f.here, err = agent.NewHost(root, dir, inv.Namespaces()); err == nil {
-			f.here.Disk = inv.NodeDisk
+			f.here.Disk, f.here.Env = inv.NodeDisk, env
 		}
 	}
 	return f, err
@@ -194,6 +200,9 @@ func (f *Fleet) start(ctx context.Context, c wire.Command, dieWithParent bool) (
 			return wire.Status{}, fmt.Errorf("%s has a port, so it is a server that runs already: name the host alone to start one", n.Addr)
 		}
 		r, err := f.do(ctx, n, wire.Request{Verb: "start", Command: c, DieWithParent: dieWithParent})
+		if running, ok := errors.AsType[*wire.RunningError](err); ok {
+			running.Product = f.inv.Product
+		}
 		return r.Status, err
 	})
 }
@@ -276,7 +285,7 @@ func (f *Fleet) printLog(ctx context.Context, n inventory.Node, argv []string, f
 	if launch.Setup != nil {
 		secret.Learn(launch.Setup.Secrets...)
 	}
-	filtered := secret.WithEnvironment(slices.Concat(launch.Env, launch.Argv)...).Writer(w)
+	filtered := secret.ForServer(f.env.Environ(), slices.Concat(launch.Env, launch.Argv)).Writer(w)
 	r, err := f.do(ctx, n, wire.Request{Verb: "run", Command: wire.Command{Argv: argv}, Stdout: filtered})
 	err = cmp.Or(err, filtered.Close())
 	switch {

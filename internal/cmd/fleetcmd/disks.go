@@ -9,6 +9,7 @@ import (
 
 	"raftrig/internal/fault/power"
 	"raftrig/internal/fleet"
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/host/diskctl"
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/host/proc"
@@ -23,7 +24,7 @@ const disksDir = "run/netns/power.disks"
 // namespaces. args are the root, and the command that this process then becomes.
 func withDisks(ctx context.Context, args []string) error {
 	if len(args) < 2 || os.Getppid() != 1 {
-		return usagef("with-disks: only fleet alone runs this command")
+		return control.Usagef("with-disks: only fleet alone runs this command")
 	}
 	f, err := fleet.Open(inventory.Default(), args[0], disksDir)
 	if err != nil {
@@ -33,7 +34,7 @@ func withDisks(ctx context.Context, args []string) error {
 	if _, err := f.Start(ctx, wire.Command{Argv: []string{os.Args[0], "serve-disks", "{root}"}, Settle: time.Millisecond}); err != nil {
 		return err
 	}
-	if proc.UntilTimeout(ctx, opTimeout, diskctl.Disks(args[0]).Served) != nil || ctx.Err() != nil {
+	if proc.UntilTimeout(ctx, time.Minute, diskctl.Disks(args[0]).Served) != nil || ctx.Err() != nil {
 		return cmp.Or(ctx.Err(), errors.New("the simulated disks did not start"))
 	}
 	return supervisor.Exec(args[1:], os.Environ())
@@ -42,7 +43,7 @@ func withDisks(ctx context.Context, args []string) error {
 // isolate gives the command power its namespaces. args are the root, and the command that runs there.
 func isolate(ctx context.Context, args []string) error {
 	if len(args) < 2 {
-		return usagef("isolate: only raftrig power runs this command")
+		return control.Usagef("isolate: only raftrig power runs this command")
 	}
 	switch status, done, err := power.Alone(); {
 	case err != nil || done && status == 0:
@@ -56,9 +57,9 @@ func isolate(ctx context.Context, args []string) error {
 	return supervisor.Exec(args[1:], os.Environ())
 }
 
-func serveDisks(args []string) error {
+func serveDisks(_ context.Context, args []string) error {
 	if len(args) != 1 {
-		return usagef("serve-disks: only fleet alone runs this command")
+		return control.Usagef("serve-disks: only fleet alone runs this command")
 	}
 	l, err := diskctl.Disks(args[0]).Listen()
 	if err != nil {

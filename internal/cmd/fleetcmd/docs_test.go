@@ -3,23 +3,19 @@ package fleetcmd
 import (
 	"errors"
 	"flag"
-	"fmt"
 	"testing"
 
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/testkit/doctest"
 )
 
 func TestDocumentedCommands(t *testing.T) {
 	doctest.Run(t, "../../..", "fleet", func(c doctest.Command) error {
-		if len(c.Args) == 0 || c.Args[0] == "help" {
+		if len(c.Args) == 0 || helpers[c.Args[0]] != nil {
 			return nil
 		}
-		v, ok := verbs[c.Args[0]]
-		if !ok {
-			return fmt.Errorf("unknown command %q", c.Args[0])
-		}
-		_, _, err := parse(c.Args[0], v, c.Args[1:])
-		if errors.Is(err, flag.ErrHelp) || c.Inline && len(c.Args) == 1 {
+		_, err := parse(new(control.Target), c.Args)
+		if errors.Is(err, flag.ErrHelp) || c.Inline && len(c.Args) == 1 && subcommands[c.Args[0]] != nil {
 			return nil
 		}
 		return err

@@ -23,7 +23,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){"fleet": Main, "server": server})
+	testscript.Main(m, map[string]func(){"fleet": Main, "request": request, "server": server})
 }
 
 // server is what the scripts start: server MODE ADDR.

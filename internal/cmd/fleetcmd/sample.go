@@ -5,6 +5,7 @@ import (
 	"os"
 	"strconv"
 
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/host/wire"
 	"raftrig/internal/run/observe"
 )
@@ -13,11 +14,11 @@ import (
 func sample(ctx context.Context, args []string) error {
 	fd, err := strconv.Atoi(os.Getenv(wire.FaultsEnv))
 	node := 0
-	if err == nil && len(args) == 2 && productRE.MatchString(args[0]) {
+	if err == nil && len(args) == 2 && control.ProductRE.MatchString(args[0]) {
 		node, _ = strconv.Atoi(args[1])
 	}
 	if node < 1 {
-		return usagef("sample: only fleet client runs this command")
+		return control.Usagef("sample: only fleet client runs this command")
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- observe.Sample(args[0], node, os.NewFile(uintptr(fd), "client")) }()

@@ -25,6 +25,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/aeron/model"
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/option"
 	"raftrig/internal/option/spec"
 	"raftrig/internal/results"
@@ -170,20 +171,6 @@ func (c *command) controlrate() (any, error) {
 	return r, nil
 }
 
-// fleet runs a verb of it, and gives what that prints.
-func (c *command) fleet(ctx context.Context, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, "bin/fleet", args...)
-	cmd.Dir = c.engine.Root
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	var out, complaint bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &complaint
-	err := cmd.Run()
-	if lines := strings.Split(strings.TrimSpace(complaint.String()), "\n"); err != nil && lines[0] != "" {
-		err = errors.New(lines[0])
-	}
-	return out.String(), err
-}
-
 var prefixRE = regexp.MustCompile(`(?m)^node\d+ \| `)
 
 // on a node's host, measure with this program's verb.
@@ -192,13 +179,22 @@ func (c *command) on(ctx context.Context, node int, to any, verb string, args ..
 	if err != nil {
 		return err
 	}
-	limit := time.Duration(c.runs)*c.each + time.Minute
-	out, err := c.fleet(ctx, append([]string{"exec", "-product", c.engine.Name, "-nodes", strconv.Itoa(node), "-timeout", limit.String(), "--",
-		here, verb, "-json", "-runs", strconv.Itoa(c.runs), "-each", c.each.String()}, args...)...)
+	var stdout, stderr bytes.Buffer
+	host, err := c.engine.Fleet(ctx, rig.Streams{Stdout: &stdout, Stderr: &stderr}, control.Node(node))
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal([]byte(prefixRE.ReplaceAllString(out, "")), to)
+	err = host.Exec(ctx, control.ExecRequest{
+		Command: append([]string{here, verb, "-json", "-runs", strconv.Itoa(c.runs), "-each", c.each.String()}, args...),
+		Timeout: time.Duration(c.runs)*c.each + time.Minute,
+	})
+	if err != nil {
+		if complaint, _, _ := strings.Cut(stderr.String(), "\n"); complaint != "" {
+			return errors.New(complaint)
+		}
+		return err
+	}
+	return json.Unmarshal([]byte(prefixRE.ReplaceAllString(stdout.String(), "")), to)
 }
 
 // openAeron opens the product in the working directory, which its Makefile has made the root.
@@ -233,12 +229,15 @@ func (c *command) calibrate() (any, error) {
 	if err := e.Free(ctx); err != nil {
 		return nil, err
 	}
-	out, err := c.fleet(ctx, "hosts", "-private", "-product", e.Name)
+	nodes, err := e.Fleet(ctx, rig.Streams{}, "")
 	if err != nil {
 		return nil, err
 	}
-	c.peers = strings.TrimSpace(out)
-	addrs := strings.Split(c.peers, ",")
+	addrs, err := nodes.Hosts(true)
+	if err != nil {
+		return nil, err
+	}
+	c.peers = strings.Join(addrs, ",")
 	m := calibrated{At: time.Now()}
 	c.row("", "median/s", "min", "max", "spread")
 	line := func(name string, r model.Rates) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"raftrig/internal/fleet"
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/parent"
@@ -62,6 +63,6 @@ func (s *session) fetchStranded(g goal) {
 	if !uses || s.options.Has(option.LOGS) && g.command == "diagnose" || slices.Contains([]string{"build", "doctor"}, g.command) || !fleet.HasStranded(s.Root) {
 		return
 	}
-	// fleet reports a failure, which is not this command's.
-	_ = s.Exec(s.ctx, rig.Streams{Stderr: s.Stderr}, s.passed(), "fleet", "pull", "-stranded")
+	// A failure is printed, but it is not this command's.
+	_ = s.OnFleet(s.ctx, rig.Streams{Stderr: s.Stderr}, s.passed(), "", func(hosts control.Controller) error { return hosts.PullStranded(s.ctx) })
 }

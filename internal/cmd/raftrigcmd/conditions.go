@@ -2,7 +2,6 @@ package raftrigcmd
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -10,6 +9,7 @@ import (
 	"slices"
 
 	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/option"
 	"raftrig/internal/system/capability"
 	"raftrig/internal/system/exit"
@@ -148,10 +148,6 @@ func (s *session) emulate(c *record.Conditions, goals []goal, words []string) er
 	if len(c.SyncUS) > 0 && !s.choosesDurability() && s.impliesSynced(goals) {
 		own = append(own, "DURABLE="+record.Synced)
 	}
-	document, err := json.Marshal(c)
-	if err != nil {
-		return err
-	}
 	here, err := os.Getwd()
 	if err != nil {
 		return err
@@ -162,7 +158,7 @@ func (s *session) emulate(c *record.Conditions, goals []goal, words []string) er
 			size = append(size, k.Is(value))
 		}
 	}
-	args := []string{"alone", "-conditions", string(document), "--", "env", "-C", here, "RAFTRIG_ROOT=" + s.Root, s.Bin("raftrig")}
+	args := control.AloneRequest{Conditions: c, Command: []string{"env", "-C", here, "RAFTRIG_ROOT=" + s.Root, s.Bin("raftrig")}}.Args()
 	return s.Exec(s.ctx, s.ToResult(), append(size, rig.BuiltEnv(built), rig.OwnEnv(own...)), "fleet", slices.Concat(args, words, s.passed(emulated...), own)...)
 }
 

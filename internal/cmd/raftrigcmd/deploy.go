@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"raftrig/internal/cmd/deploycmd"
-	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
 	"raftrig/rig"
 )
@@ -19,9 +18,9 @@ func (s *session) deploy(command string) error {
 	if s.onNetns() {
 		switch command {
 		case "env":
-			return s.fleet(s.Streams, append([]string{"netns", "up"}, s.options.Args(option.RTT, option.NETNS)...)...)
+			return s.netnsUp()
 		case "destroy":
-			return s.fleet(s.Streams, append([]string{"netns", "down"}, s.options.Args(option.NETNS)...)...)
+			return s.netnsDown()
 		}
 		return exit.Usagef("TOPOLOGY=netns has no %s: use env, or TOPOLOGY=multi_az for EC2", command)
 	}

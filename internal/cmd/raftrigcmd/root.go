@@ -26,26 +26,22 @@ var rootCommands map[string]func(*session) error
 
 func init() {
 	rootCommands = map[string]func(*session) error{
-		"demo":    (*session).demo,
-		"calm":    (*session).calm,
-		"figures": (*session).figures,
-		"faults":  (*session).faults,
-		"power":   (*session).power,
-		"predict": (*session).predict,
-		"recheck": (*session).recheck,
-		"report":  (*session).report,
-		"submit":  (*session).submit,
-		"doctor":  (*session).doctor,
-		"build":   (*session).build,
-		"clean":   (*session).clean,
-		"version": (*session).version,
-		"node-rtt": func(s *session) error {
-			return s.fleet(s.ToResult(), append([]string{"rtt", "-save"}, s.IfJSON("-json")...)...)
-		},
-		"partition": func(s *session) error { return s.fleet(s.Streams, "partition", "-nodes", s.options.Text(option.NODE)) },
-		"heal": func(s *session) error {
-			return s.fleet(s.Streams, append([]string{"heal"}, s.options.Args(option.NODE)...)...)
-		},
+		"demo":      (*session).demo,
+		"calm":      (*session).calm,
+		"figures":   (*session).figures,
+		"faults":    (*session).faults,
+		"power":     (*session).power,
+		"predict":   (*session).predict,
+		"recheck":   (*session).recheck,
+		"report":    (*session).report,
+		"submit":    (*session).submit,
+		"doctor":    (*session).doctor,
+		"build":     (*session).build,
+		"clean":     (*session).clean,
+		"version":   (*session).version,
+		"node-rtt":  (*session).nodeRTT,
+		"partition": (*session).partition,
+		"heal":      (*session).heal,
 	}
 	for _, c := range option.Comparisons {
 		if c.Several() {
@@ -56,14 +52,6 @@ func init() {
 	for _, name := range []string{"plan", "deploy", "extend", "env", "destroy"} {
 		rootCommands[name] = func(s *session) error { return s.deploy(name) }
 	}
-}
-
-// fleet builds that program and runs it with the options in its environment.
-func (s *session) fleet(streams rig.Streams, args ...string) error {
-	if err := s.Build(s.ctx, s.Streams, "fleet"); err != nil {
-		return err
-	}
-	return s.Exec(s.ctx, streams, s.passed(), "fleet", args...)
 }
 
 // each runs a command of every product.

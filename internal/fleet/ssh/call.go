@@ -104,7 +104,7 @@ func (r *Transport) Call(ctx context.Context, req wire.Request) (wire.Reply, err
 func (r *Transport) call(ctx context.Context, req wire.Request) (wire.Reply, error) {
 	req.Protocol, req.Dir = wire.Protocol, r.dir
 	// The agent has no use for the rest.
-	req.Inv = inventory.Inventory{Nodes: r.inv.Nodes, Spares: req.Inv.Spares, NonVoters: req.Inv.NonVoters, Changes: req.Inv.Changes, Client: r.inv.Client, Clients: r.inv.Clients, Topology: r.inv.Topology, NodeRTT: r.inv.NodeRTT, Options: req.Inv.Options}
+	req.Inv = inventory.Inventory{Product: r.inv.Product, Nodes: r.inv.Nodes, Spares: req.Inv.Spares, NonVoters: req.Inv.NonVoters, Changes: req.Inv.Changes, Client: r.inv.Client, Clients: r.inv.Clients, Topology: r.inv.Topology, NodeRTT: r.inv.NodeRTT, Options: req.Inv.Options}
 	// A path below the root here means the one below the root there.
 	req.Command.Argv = slices.Clone(req.Command.Argv)
 	for i, arg := range req.Command.Argv {

@@ -46,26 +46,28 @@ const (
 // local does here: it is started for each call as an agent.
 type Transport struct {
 	inv        inventory.Inventory
-	root       string // raftrig's folder on this host
-	dir        string // run directory, as the agent takes it
-	ssh        string // the program
-	key        string // absolute
+	env        proc.Environment // of ssh
+	root       string           // raftrig's folder on this host
+	dir        string           // run directory, as the agent takes it
+	ssh        string           // the program
+	key        string           // absolute
 	knownHosts string
 	sockets    string // directory of the shared connections
 
 	ready *agents
 }
 
-func New(inv inventory.Inventory, root, dir string) (*Transport, error) {
-	r := &Transport{inv: inv, dir: dir, ready: &agents{by: make(map[agentKey]*waiting)}}
+// New returns the transport to an inventory's hosts. It connects to none yet.
+func New(env proc.Environment, inv inventory.Inventory, root, dir string) (*Transport, error) {
+	r := &Transport{inv: inv, env: env, dir: dir, ready: &agents{by: make(map[agentKey]*waiting)}}
 	var err error
 	if r.root, err = filepath.Abs(root); err != nil {
 		return nil, fmt.Errorf("root: %w", err)
 	}
-	if r.ssh, err = exec.LookPath("ssh"); err != nil {
+	if r.ssh, err = env.LookPath("ssh"); err != nil {
 		return nil, errors.New("TRANSPORT=ssh: ssh is not on the PATH: install openssh-client")
 	}
-	if r.key, err = checkKey(inv.SSHKey); err != nil {
+	if r.key, err = checkKey(env, inv.SSHKey); err != nil {
 		return nil, err
 	}
 	r.knownHosts = filepath.Join(r.root, "run", "ssh_known_hosts")
@@ -75,7 +77,7 @@ func New(inv inventory.Inventory, root, dir string) (*Transport, error) {
 	if err := os.MkdirAll(filepath.Dir(r.knownHosts), 0o755); err != nil {
 		return nil, err
 	}
-	r.sockets = socketDir(r.root)
+	r.sockets = socketDir(env, r.root)
 	return r, nil
 }
 
@@ -84,11 +86,11 @@ func KeyFile(file string) (string, error) { return filepath.Abs(osfile.ExpandHom
 
 // checkKey sees that ssh will take the key: with a prompt forbidden, ssh itself
 // would only say that it was refused.
-func checkKey(name string) (string, error) {
+func checkKey(env proc.Environment, name string) (string, error) {
 	if name == "" {
 		return "", nil
 	}
-	file, err := KeyFile(name)
+	file, err := env.Abs(osfile.ExpandHome(name))
 	var info fs.FileInfo
 	if err == nil {
 		info, err = os.Stat(file)
@@ -119,10 +121,10 @@ func checkKey(name string) (string, error) {
 
 // socketDir is where the connections of one raftrig are shared: a directory of
 // this user alone, with a path short enough for sockets.
-func socketDir(root string) string {
+func socketDir(env proc.Environment, root string) string {
 	sum := sha256.Sum256([]byte(root))
 	own := fmt.Sprintf("raftrig-%d-%x", os.Geteuid(), sum[:4])
-	for _, base := range []string{os.Getenv("XDG_RUNTIME_DIR"), os.Getenv("TMPDIR")} {
+	for _, base := range []string{env.Getenv("XDG_RUNTIME_DIR"), env.Getenv("TMPDIR")} {
 		dir := filepath.Join(base, own)
 		if info, err := os.Stat(base); filepath.IsAbs(base) && err == nil && info.IsDir() && len(dir) <= maxSocketDirBytes && !strings.ContainsAny(dir, " \t\"%$") {
 			return dir
@@ -207,7 +209,8 @@ func (r *Transport) command(ctx context.Context, n inventory.Node, line string) 
 	// Ctrl-C at the terminal is for this process, which tells the other side;
 	// ssh in a group of its own does not get it.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Env = append(os.Environ(), "LC_ALL=C")
+	cmd.Dir, cmd.Env = r.env.Dir, append(r.env.Environ(), "LC_ALL=C")
+	proc.CloseInherited(cmd) // the shared connection outlives this process
 	cmd.Stderr = &output.Tail{}
 	// A shared connection's process may keep stderr open.
 	cmd.WaitDelay = time.Second
@@ -247,9 +250,9 @@ func (r *Transport) explain(exit int, complaint string) error {
 		key := cmp.Or(r.inv.SSHKey, "(not set; a default key with a passphrase requires ssh-add)")
 		return fmt.Errorf("it refused the login: check SSH_USER=%s and SSH_KEY=%s (%s)", r.inv.SSHUser, key, last)
 	case exit == 127:
-		return noAgentError(agent)
+		return noAgentError{agent, r.inv.Product}
 	case exit == 126:
-		return fmt.Errorf("%s cannot run there (%s): run %s", agent, last, hint.Command("push"))
+		return fmt.Errorf("%s cannot run there (%s): run %s", agent, last, r.inv.Product.Command("push"))
 	case exit == 255:
 		return fmt.Errorf("ssh: %s", strings.TrimPrefix(last, "ssh: "))
 	}
@@ -257,15 +260,20 @@ func (r *Transport) explain(exit int, complaint string) error {
 }
 
 // noAgentError has the path at which a host lacks the agent.
-type noAgentError string
+type noAgentError struct {
+	path    string
+	product hint.Product
+}
 
 func (e noAgentError) Error() string {
-	return fmt.Sprintf("%s is missing there: run %s", string(e), hint.Command("push"))
+	return fmt.Sprintf("%s is missing there: run %s", e.path, e.product.Command("push"))
 }
 
 // Close ends the shared connection. Where there is none, nothing is to be done.
 func (r *Transport) Close(ctx context.Context, n inventory.Node) error {
-	_ = exec.CommandContext(ctx, r.ssh, append([]string{"-O", "exit"}, r.argv(n)[1:]...)...).Run()
+	cmd := exec.CommandContext(ctx, r.ssh, append([]string{"-O", "exit"}, r.argv(n)[1:]...)...)
+	cmd.Dir = r.env.Dir
+	_ = cmd.Run()
 	// Its process removes the socket when it ends, and the last to leave takes
 	// the folder along.
 	err := proc.UntilTimeout(ctx, proc.KillWait, func() bool {

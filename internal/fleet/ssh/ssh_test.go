@@ -11,6 +11,7 @@ import (
 
 	"raftrig/internal/host/files"
 	"raftrig/internal/host/inventory"
+	"raftrig/internal/host/proc"
 	"raftrig/internal/system/capability"
 )
 
@@ -111,7 +112,7 @@ func TestSocketDirIsPrivate(t *testing.T) {
 	if err := private(link); err == nil {
 		t.Fatal("a link")
 	}
-	if a, b := socketDir("/a"), socketDir("/b"); a == b || len(a) > maxSocketDirBytes {
+	if a, b := socketDir(proc.Environment{}, "/a"), socketDir(proc.Environment{}, "/b"); a == b || len(a) > maxSocketDirBytes {
 		t.Fatal(a, b)
 	}
 }
@@ -228,12 +229,12 @@ func TestSSHKeyFile(t *testing.T) {
 	} {
 		inv := inventory.Default()
 		inv.Transport, inv.SSHKey = inventory.TransportSSH, c.file
-		_, err := New(inv, dir, "run/p")
+		_, err := New(proc.Environment{}, inv, dir, "run/p")
 		if err == nil || !strings.HasPrefix(err.Error(), "SSH_KEY="+c.file+": ") || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.file, err, c.want)
 		}
 	}
-	if got, err := checkKey(write("good", private, 0o600)); err != nil || got != filepath.Join(dir, "good") {
+	if got, err := checkKey(proc.Environment{}, write("good", private, 0o600)); err != nil || got != filepath.Join(dir, "good") {
 		t.Error(got, err)
 	}
 }

@@ -81,7 +81,7 @@ func (r *Transport) get(ctx context.Context, n inventory.Node, f files.Info, fil
 		h := sha256.New()
 		_, err := r.Call(ctx, wire.Request{Verb: "run", Node: n, Command: wire.Command{Argv: []string{"cat", "--", f.Path}}, Stdout: io.MultiWriter(w, h)})
 		if err == nil && hex.EncodeToString(h.Sum(nil)) != f.Sum {
-			err = errors.New("it changed during the transfer: pull again (fleet pull)")
+			err = errors.New("it changed during the transfer: run " + r.inv.Product.Command("pull"))
 		}
 		if err != nil {
 			return err

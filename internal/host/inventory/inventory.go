@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/text/hint"
 	"raftrig/record"
 )
 
@@ -80,6 +81,9 @@ func (n Node) Name() string {
 
 // Inventory is what .env says: where things run.
 type Inventory struct {
+	// Product is named in the commands that errors recommend.
+	Product hint.Product `json:"-"`
+
 	// Nodes are the cluster's initial members and then its spares, in order of their
 	// numbers: the first of all.
 	Nodes []Node

@@ -15,7 +15,6 @@ import (
 	"raftrig/internal/host/files"
 	"raftrig/internal/system/osfile"
 	"raftrig/internal/system/owned"
-	"raftrig/internal/text/hint"
 )
 
 // ParseSize reads how many nodes a cluster is to have. An even number would
@@ -141,13 +140,13 @@ func (inv Inventory) SizedWithNonVoters(dir string, given, spares, nonVoters int
 			n--
 		}
 	case given > 0 && given != b.Nodes:
-		return inv, fmt.Errorf("the cluster was started with %d nodes, not %d: leave CLUSTER out, or run %s first", b.Nodes, given, hint.Command("stop"))
+		return inv, fmt.Errorf("the cluster was started with %d nodes, not %d: leave CLUSTER out, or run %s first", b.Nodes, given, inv.Product.Command("stop"))
 	case anew && spares >= 0 && spares != b.Spares-b.NonVoters:
-		return inv, fmt.Errorf("the cluster was started with SPARES=%d, not %d: leave SPARES out, or run %s first", b.Spares-b.NonVoters, spares, hint.Command("stop"))
+		return inv, fmt.Errorf("the cluster was started with SPARES=%d, not %d: leave SPARES out, or run %s first", b.Spares-b.NonVoters, spares, inv.Product.Command("stop"))
 	case anew && nonVoters >= 0 && nonVoters != b.NonVoters:
-		return inv, fmt.Errorf("the cluster was started with NON_VOTERS=%d, not %d: leave NON_VOTERS out, or run %s first", b.NonVoters, nonVoters, hint.Command("stop"))
+		return inv, fmt.Errorf("the cluster was started with NON_VOTERS=%d, not %d: leave NON_VOTERS out, or run %s first", b.NonVoters, nonVoters, inv.Product.Command("stop"))
 	case anew && b.Nodes+b.Spares > len(inv.all):
-		return inv, fmt.Errorf("the cluster was started with %d nodes, and the inventory names %d now: run %s first", b.Nodes+b.Spares, len(inv.all), hint.Command("stop"))
+		return inv, fmt.Errorf("the cluster was started with %d nodes, and the inventory names %d now: run %s first", b.Nodes+b.Spares, len(inv.all), inv.Product.Command("stop"))
 	default:
 		n = min(b.Nodes, len(inv.all))
 		inv.Spares, inv.Changes = min(b.Spares, len(inv.all)-n), b.Changes

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"raftrig/internal/host/started"
-	"raftrig/internal/text/hint"
 	"raftrig/internal/text/listing"
 )
 
@@ -144,7 +143,7 @@ func (inv Inventory) BeginWith(dir string, l Launch, anew bool) (Inventory, erro
 	if anew {
 		inv.Changes = b.ChangesByData[l.Data]
 		if i := slices.IndexFunc(inv.Changes, func(id int) bool { return id > len(inv.Nodes) }); i >= 0 {
-			return inv, fmt.Errorf("the nodes' data is of a cluster that node %d has joined: start with the same CLUSTER, NON_VOTERS and SPARES as then, or run %s first", inv.Changes[i], hint.Command("clean"))
+			return inv, fmt.Errorf("the nodes' data is of a cluster that node %d has joined: start with the same CLUSTER, NON_VOTERS and SPARES as then, or run %s first", inv.Changes[i], inv.Product.Command("clean"))
 		}
 	} else if l.Options != b.Options { // the running nodes have others
 		l.Options = ""

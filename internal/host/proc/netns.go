@@ -36,13 +36,31 @@ func EnterNetns(netns string) error {
 // InNetns runs f on a thread in the namespace, which ends with it.
 func InNetns[T any](netns string, f func() (T, error)) (v T, err error) {
 	done := make(chan struct{})
-	go func() {
+	go onDisposableThread(func() {
 		defer close(done)
-		runtime.LockOSThread() // and not unlocked: the thread is of no further use
 		if err = EnterNetns(netns); err == nil {
 			v, err = f()
 		}
-	}()
+	})
 	<-done
 	return v, err
+}
+
+// onDisposableThread runs f on a thread that ends with its goroutine, so that f may move it to
+// another namespace. That is never the main thread: it cannot end, and /proc shows its namespace
+// as that of the whole process.
+func onDisposableThread(f func()) {
+	runtime.LockOSThread()
+	if unix.Gettid() != unix.Getpid() {
+		f()
+		return
+	}
+	defer runtime.UnlockOSThread()
+	elsewhere := make(chan struct{})
+	go func() {
+		runtime.LockOSThread() // the main thread is taken until then
+		close(elsewhere)
+		f()
+	}()
+	<-elsewhere
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"os/exec"
-	"runtime"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -19,11 +19,10 @@ const KillWait = 10 * time.Second
 // that starts it.
 func Launch(cmd *exec.Cmd, netns string, prepare ...func() error) (id Identity, ended <-chan struct{}, err error) {
 	started, done := make(chan error), make(chan struct{})
-	go func() {
-		// The kernel sends a parent-death signal when the thread that forked
-		// ends, so this one stays with the process. It is never unlocked: a
-		// thread that went to another namespace must not serve anybody else.
-		runtime.LockOSThread()
+	CloseInherited(cmd)
+	// The kernel sends a parent-death signal when the thread that forked
+	// ends, so this one stays with the process.
+	go onDisposableThread(func() {
 		err := EnterNetns(netns)
 		for _, step := range append(prepare, cmd.Start) {
 			if err == nil {
@@ -37,13 +36,22 @@ func Launch(cmd *exec.Cmd, netns string, prepare ...func() error) (id Identity, 
 		if id, err = Identify(cmd.Process.Pid); err != nil {
 			cmd.Process.Kill()
 		}
+		children.Add(1)
 		started <- err
 		_ = cmd.Wait() // cmd.ProcessState says how it ended
+		children.Add(-1)
 		close(done)
-	}()
+	})
 	err = <-started
 	return id, done, err
 }
+
+// children counts the processes that Launch has started and not yet reaped.
+var children atomic.Int64
+
+// HasChildren reports whether a process that Launch has started is still running. This process must
+// not replace itself then: the new program would become that one's parent, and never reap it.
+func HasChildren() bool { return children.Load() > 0 }
 
 // EndSession ends the process and all of its session: by a signal, and what has
 // not ended after grace by SIGKILL.

@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -25,21 +24,44 @@ import (
 	"raftrig/internal/text/secret"
 )
 
-// Become makes this process the command.
-func (l *Host) Become(req wire.Request) error {
+// Program is a command that is ready to run on this host.
+type Program struct {
+	Argv []string
+	// Env is its whole environment, and Dir its working directory.
+	Env []string
+	Dir string
+	// Netns is the name of its network namespace, or "" for that of this process.
+	Netns string
+}
+
+// Prepare resolves a request's command for a caller that runs it itself.
+func (l *Host) Prepare(req wire.Request) (Program, error) {
 	argv, err := l.expand(req)
 	if err != nil {
-		return err
+		return Program{}, err
 	}
-	if err := os.Chdir(l.Root); err != nil {
+	env := proc.Environment{Vars: l.environ(req), Dir: l.Root}
+	path, err := env.LookPath(argv[0])
+	if err != nil {
+		return Program{}, err
+	}
+	if strings.Contains(argv[0], "/") { // the caller may work in another folder
+		argv[0] = path
+	}
+	netns := inventory.Namespace(l.Namespaces, req.Node)
+	// A namespace that cannot be entered is the fleet's failure, and not the program's.
+	_, err = proc.InNetns(netns, func() (any, error) { return nil, nil })
+	return Program{Argv: argv, Env: env.Environ(), Dir: l.Root, Netns: netns}, err
+}
+
+// Become replaces this process by the program.
+func (p Program) Become() error {
+	if err := os.Chdir(p.Dir); err != nil {
 		return err
 	}
 	// exec keeps the namespace of the thread that calls it.
-	runtime.LockOSThread()
-	if err := proc.EnterNetns(inventory.Namespace(l.Namespaces, req.Node)); err != nil {
-		return err
-	}
-	return Exec(argv, l.environ(req))
+	_, err := proc.InNetns(p.Netns, func() (any, error) { return nil, Exec(p.Argv, p.Env) })
+	return err
 }
 
 // Exec replaces this process by a command, which keeps the parent-death signal.
@@ -52,9 +74,9 @@ func Exec(argv, env []string) error {
 	return fmt.Errorf("exec %s: %w", path, parent.Exec(path, argv, env))
 }
 
-// environ is this process's environment, with the members and the conditions of the request's cluster.
+// environ is the inherited environment, with the members and the conditions of the request's cluster.
 func (l *Host) environ(req wire.Request) []string {
-	inherited := slices.DeleteFunc(os.Environ(), func(v string) bool {
+	inherited := slices.DeleteFunc(l.Env.Environ(), func(v string) bool {
 		key, _, _ := strings.Cut(v, "=")
 		return key == started.Env || key == secret.Env || key == inventory.MembersEnv || key == inventory.SparesEnv || key == emulator.ConditionsEnv || key == emulator.DirEnv
 	})
@@ -71,7 +93,12 @@ func (l *Host) Run(ctx context.Context, req wire.Request, r *wire.Reply) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	cmd := exec.Command(argv[0], argv[1:]...)
+	path, err := proc.Environment{Vars: l.Env.Vars, Dir: l.Root}.LookPath(argv[0])
+	if err != nil {
+		return err
+	}
+	cmd := exec.Command(path, argv[1:]...)
+	cmd.Args[0] = argv[0]
 	cmd.Dir = l.Root
 	cmd.Env = l.environ(req)
 	envargs.HideIn(cmd)

@@ -44,6 +44,8 @@ type Host struct {
 	// all are in this one.
 	Namespaces string
 	Disk       string // Inventory.NodeDisk
+	// Env is what nodes and commands inherit.
+	Env proc.Environment
 	// Recover, if set, undoes leftover faults before a node is started or stopped.
 	Recover func(inventory.Node) error
 }
@@ -93,12 +95,9 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 	}
 	// The process works in its own directory, so its program is looked up
 	// before it goes there.
-	path, err := exec.LookPath(argv[0])
+	path, err := l.Env.LookPath(argv[0])
 	if errors.Is(err, exec.ErrNotFound) {
 		return wire.Status{}, fmt.Errorf("%s is not on this host's PATH: install it there%s", argv[0], remedies[argv[0]])
-	}
-	if err == nil {
-		path, err = filepath.Abs(path)
 	}
 	if err == nil {
 		err = os.MkdirAll(l.File(n, ""), 0o755)
@@ -146,7 +145,7 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 	cmd := exec.Command(path, argv[1:]...)
 	cmd.Args[0] = argv[0]
 	cmd.Dir = cmp.Or(setup.Workdir, l.File(n, ""))
-	cmd.Env = slices.Concat(os.Environ(), req.Command.Env, setup.Env)
+	cmd.Env = slices.Concat(l.Env.Environ(), req.Command.Env, setup.Env)
 	if setup.Workdir != "" {
 		cmd.Env = append(cmd.Env, "PWD="+setup.Workdir)
 	}
@@ -362,7 +361,7 @@ func (l *Host) LogEnd(n inventory.Node, size int64) []byte {
 	_, _ = f.Seek(-size, io.SeekEnd) // fails in a shorter file, which is read whole
 	log, _ := io.ReadAll(io.LimitReader(f, size))
 	started, _ := proc.ReadPIDFile(l.File(n, ".pid")) // without it, secrets are recognized by their names
-	return []byte(secret.WithEnvironment(started.Argv...).With(l.lastApplied(n).Secrets...).Hide(string(log)))
+	return []byte(secret.ForServer(l.Env.Environ(), started.Argv).With(l.lastApplied(n).Secrets...).Hide(string(log)))
 }
 
 func (l *Host) recover(n inventory.Node) error {

@@ -87,11 +87,13 @@ type RunningError struct {
 	// Differs says what it does not have in common with what was to be started;
 	// empty when it is the same.
 	Differs string
+	// Product is set by the caller's host, for the command that the message recommends.
+	Product hint.Product `json:"-"`
 }
 
 func (e *RunningError) Error() string {
 	if e.Differs != "" {
-		return fmt.Sprintf("is already running, but %s: run %s, or stop it first", e.Differs, hint.Command("restart"))
+		return fmt.Sprintf("is already running, but %s: run %s, or stop it first", e.Differs, e.Product.Command("restart"))
 	}
 	return fmt.Sprintf("already running (pid %d): stop it first", e.PID)
 }

@@ -200,7 +200,7 @@ func ReadFrames(r io.Reader, req Request) (*Reply, error) {
 				continue
 			}
 			if f.Agent != Protocol {
-				return nil, errors.New("its bin/fleet is a different version: run " + hint.Command("push"))
+				return nil, errors.New("its bin/fleet is a different version: run " + req.Inv.Product.Command("push"))
 			}
 			met = true
 			continue

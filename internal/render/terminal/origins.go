@@ -43,10 +43,14 @@ func (o Origins) Remark(message string) string {
 	return " (" + strings.Join(remarks, "; ") + ")"
 }
 
-// Error returns the error line of fleet or a client, without a newline.
-func Error(program, message string) string {
-	var origins Origins
+// InheritedOrigins returns those that raftrig has passed to this process.
+func InheritedOrigins() (origins Origins) {
 	_ = json.Unmarshal([]byte(os.Getenv(OriginsEnv)), &origins) // without raftrig there are none
+	return origins
+}
+
+// Error returns the error line of a client, without a newline.
+func Error(program, message string) string {
 	message = secret.Message(message)
-	return program + ": " + message + origins.Remark(message)
+	return program + ": " + message + InheritedOrigins().Remark(message)
 }

@@ -54,7 +54,7 @@ func (t *Target) Describe(nodes []loadgen.NodeStatus, hosts int) (c record.Clust
 	}
 	c.RTT = new(record.RTT)
 	if err := json.Unmarshal([]byte(t.rtt), c.RTT); err != nil {
-		return c, loadgen.Usagef("-rtt %q: not what fleet rtt -json prints: %v", t.rtt, err)
+		return c, loadgen.Usagef("-rtt %q: not what raftrig node-rtt FORMAT=json prints: %v", t.rtt, err)
 	}
 	return c, nil
 }

@@ -46,7 +46,7 @@ func Register(f *flag.FlagSet, p loadgen.Product, note func(string)) *Target {
 	f.StringVar(&t.nonVoters, "non-voters", os.Getenv("RAFTRIG_NON_VOTERS"), "`numbers` of the hosts that are permanent non-voters; fleet sets it")
 	f.StringVar(&t.topology, "topology", "local", "the fleet's topology, for the record")
 	f.StringVar(&t.zones, "zones", "", "the nodes' availability `zones` in the order of -hosts, for the record")
-	f.StringVar(&t.rtt, "rtt", "", "round trips between the nodes, the `JSON` of fleet rtt, for the record")
+	f.StringVar(&t.rtt, "rtt", "", "round trips between the nodes, the `JSON` of raftrig node-rtt, for the record")
 	f.StringVar(&t.machines, "machines", "", "the nodes' hosts, where they are not this one: a `JSON` array of what fleet host prints on each, for the record")
 	if p.Discover != nil {
 		f.StringVar(&t.Endpoints, "endpoints", "", "`host:port` of one or more members of an existing cluster, separated by commas; the others are discovered, and -hosts is ignored")

@@ -19,6 +19,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"raftrig/internal/fleet/control/controltest"
 	"raftrig/internal/testkit/short"
 	"raftrig/record"
 )
@@ -26,6 +27,7 @@ import (
 // The programs run in processes of their own: this binary, started anew under
 // their names.
 func TestMain(m *testing.M) {
+	controltest.UseScript()
 	testscript.Main(m, map[string]func(){
 		"raftrig":     scriptMain,
 		"fake-client": func() { os.Exit(fakeClient(os.Args[1:])) },
@@ -33,8 +35,10 @@ func TestMain(m *testing.M) {
 	})
 }
 
-// fakeFleet only holds a lease, and at its end empties the file that -pending names.
-const fakeFleet = "#!/bin/sh\n[ $1 = lease ] && echo held && cat >/dev/null && : >$7\n"
+// fakeFleet only holds a lease, and at its end empties the file that the request names as Pending.
+const fakeFleet = `#!/bin/sh
+[ $1 = lease ] && echo held && : >"$(sed -n 's/.*"Pending":"\([^"]*\)".*/\1/p')"
+`
 
 func TestScripts(t *testing.T) {
 	short.Skip(t, "runs make")

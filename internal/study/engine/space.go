@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/run/clienterror"
+	"raftrig/rig"
 )
 
 // oneWithSpace runs a point. If the client refuses or ends it because earlier runs have filled
@@ -21,12 +19,18 @@ func (e *Engine) oneWithSpace(ctx context.Context, p *Point) (Result, error) {
 		return r, err
 	}
 	terminal.Step("restarting the cluster to free /dev/shm")
-	restart := exec.CommandContext(ctx, filepath.Join(e.Root, "bin/fleet"), "restart", "-product", e.Name)
-	restart.Dir = e.Root
-	if out, failed := restart.CombinedOutput(); failed != nil {
-		return r, fmt.Errorf("%w; the restart failed: %v: %s", err, failed, strings.TrimSpace(string(out)))
+	if failed := e.restartNodes(ctx); failed != nil {
+		return r, fmt.Errorf("%w; the restart failed: %v", err, failed)
 	}
 	defer func(settle time.Duration) { e.Settle = settle }(e.Settle)
 	e.Settle += time.Minute // what start allows for the first election
 	return e.one(ctx, p)
+}
+
+func (e *Engine) restartNodes(ctx context.Context) error {
+	nodes, err := e.Fleet(ctx, rig.Streams{}, "")
+	if err != nil {
+		return err
+	}
+	return nodes.Restart(ctx)
 }

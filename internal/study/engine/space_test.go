@@ -7,12 +7,16 @@ import (
 	"path/filepath"
 	"testing"
 
+	"raftrig/internal/fleet/control"
+	"raftrig/internal/fleet/control/controltest"
 	"raftrig/internal/run/clienterror"
 	"raftrig/record"
 )
 
 // A run for which /dev/shm has no room is made on a restarted cluster, and only tried once more.
 func TestRestartForSpace(t *testing.T) {
+	defer func(open func(control.Target) control.Controller) { control.Open = open }(control.Open)
+	controltest.UseScript()
 	const refusal = `echo '{"error_code":"no-space"}'; echo it is full`
 	for restart, frees := range map[string]bool{"touch p/restarted": true, ":": false} {
 		e := makefile(t, "status:\n\t@echo '[{\"Node\":1,\"Leads\":true,\"Leader\":1}]'\n"+

@@ -12,8 +12,15 @@ import (
 const ProductEnv = "RAFTRIG_PRODUCT"
 
 // Command returns a command line for the current product, such as "raftrig hashiraft stop".
-func Command(words string) string {
-	return "raftrig " + cmp.Or(os.Getenv(ProductEnv), "PRODUCT") + " " + words
+func Command(words string) string { return Product("").Command(words) }
+
+// Product is the word that selects a product, for a process that works on several. If it is empty,
+// ProductEnv has it.
+type Product string
+
+// Command returns a command line for the product.
+func (p Product) Command(words string) string {
+	return "raftrig " + cmp.Or(string(p), os.Getenv(ProductEnv), "PRODUCT") + " " + words
 }
 
 // CommandEnv has the command that raftrig is carrying out.

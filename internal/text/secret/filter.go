@@ -33,9 +33,12 @@ func In(args ...string) Filter { return Known().With(OfArgs(args...)...) }
 
 // WithEnvironment returns the Filter for the log of a server that has these arguments and this
 // process's environment. It knows every learned secret.
-func WithEnvironment(args ...string) Filter {
+func WithEnvironment(args ...string) Filter { return ForServer(os.Environ(), args) }
+
+// ForServer is WithEnvironment for a server that has inherited another environment.
+func ForServer(environ, args []string) Filter {
 	// Variables such as PWD and SSH_AUTH_SOCK hold paths, and a short number is rather a limit.
-	return current().all.With(OfArgs(slices.Concat(slices.DeleteFunc(os.Environ(), func(v string) bool {
+	return current().all.With(OfArgs(slices.Concat(slices.DeleteFunc(slices.Clone(environ), func(v string) bool {
 		name, value, _ := strings.Cut(v, "=")
 		return name == Env || strings.HasPrefix(value, "/") || len(value) < 8 && strings.Trim(value, "0123456789") == ""
 	}), args)...)...)

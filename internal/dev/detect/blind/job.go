@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/fleet/control"
 	"raftrig/record"
 )
 
@@ -103,10 +104,9 @@ func (j job) spawn(ctx context.Context, root string) error {
 	ctx, cancel := context.WithTimeout(ctx, j.Case.timeout())
 	defer cancel()
 	emulated, err := j.Case.conditions()
-	document, err2 := json.Marshal(emulated)
-	text, err3 := json.Marshal(j)
-	self, err4 := os.Executable()
-	if err := errors.Join(err, err2, err3, err4); err != nil {
+	text, err2 := json.Marshal(j)
+	self, err3 := os.Executable()
+	if err := errors.Join(err, err2, err3); err != nil {
 		return err
 	}
 	log, err := os.Create(filepath.Join(j.Dir, logFile))
@@ -114,11 +114,8 @@ func (j job) spawn(ctx context.Context, root string) error {
 		return err
 	}
 	defer log.Close()
-	args := []string{"alone"}
-	if emulated != nil {
-		args = append(args, "-conditions", string(document))
-	}
-	cmd := exec.CommandContext(ctx, filepath.Join(root, "bin/fleet"), append(args, "--", self, role, string(text))...)
+	alone := control.AloneRequest{Conditions: emulated, Command: []string{self, role, string(text)}}
+	cmd := exec.CommandContext(ctx, filepath.Join(root, "bin/fleet"), alone.Args()...)
 	// Options in the caller's environment must not reach the cluster.
 	cmd.Env = j.Case.options(func(name string) bool { return name == "CLUSTER" || name == "NON_VOTERS" })
 	cmd.Env = append(cmd.Env, "PATH="+os.Getenv("PATH")+":/usr/sbin:/sbin", "HOME="+os.Getenv("HOME"), "TMPDIR="+root,
