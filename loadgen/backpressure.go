@@ -29,6 +29,9 @@ func (b *backPressure) add(elapsed int64) { b.total += elapsed }
 // leave no room for a lane that shares its core with the servers.
 const transmissionPerKiB = int64(8 * time.Microsecond)
 
+// minTransmitted is the least size of a value that counts, because only whole KiB do.
+const minTransmitted = 1 << 10
+
 // transmission is the time for which the values that a lane sends in a row occupy the connection.
 type transmission struct {
 	began int64

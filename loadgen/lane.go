@@ -107,6 +107,7 @@ func (l *lane) drain() int64 {
 // tick reads the clock, and handles what the passing of time alone brings about.
 func (l *lane) tick() (now int64) {
 	now = l.clock.Now()
+	l.pacer.thread.Tick(now)
 	if since, stalled := l.pacer.resume(now); stalled {
 		l.recordOwnStall(since, now)
 	}

@@ -128,7 +128,10 @@ func (m *meter) sent(p phase, lag int64) {
 	rec.row.sent++
 	rec.row.lagMax = max(rec.row.lagMax, lag)
 	if p == measure {
-		rec.record(rec.cur.Lag, lag, &rec.lagMax)
+		rec.lagMax = max(rec.lagMax, lag)
+		if rec.cur.Lag.RecordValue(lag) != nil {
+			rec.beyond(rec.cur.Lag, lag)
+		}
 	}
 }
 
@@ -187,9 +190,15 @@ func (m *meter) acknowledged(s *slot, c *Completion) {
 	} else if m.sizes != nil {
 		latencies = rec.cur.breakdown.bySize[m.sizeIndex(s)]
 	}
-	rec.record(latencies, latency, &rec.latencyMax)
+	rec.latencyMax = max(rec.latencyMax, latency)
+	if latencies.RecordValue(latency) != nil {
+		rec.beyond(latencies, latency)
+	}
 	if m.openLoop { // a closed loop reports its latency as both
-		rec.record(serviceTimes, serviceTime, &rec.serviceMax)
+		rec.serviceMax = max(rec.serviceMax, serviceTime)
+		if serviceTimes.RecordValue(serviceTime) != nil {
+			rec.beyond(serviceTimes, serviceTime)
+		}
 	}
 }
 

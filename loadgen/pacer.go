@@ -73,7 +73,6 @@ func (p *pacer) wait(client Client, now int64, pause pause, wakeBy int64, inFlig
 // has stalled before it, and since when.
 func (p *pacer) resume(now int64) (since int64, stalled bool) {
 	since, p.expectedAt = p.expectedAt, now
-	p.thread.Tick(now)
 	if p.idleSince > 0 {
 		p.idleTime += now - p.idleSince
 		p.idleSince = 0

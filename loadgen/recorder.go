@@ -179,16 +179,6 @@ func (r *recorder) roll(to int, inflight int64) {
 	}
 }
 
-// record v in h.
-func (r *recorder) record(h *Histogram, v int64, top *int64) {
-	if v > *top {
-		*top = v
-	}
-	if h.RecordValue(v) != nil {
-		r.beyond(h, v)
-	}
-}
-
 // beyond takes a value that h does not, and tells of it: one beyond its end
 // counts there; one below 0 counts at 0, and only a completion stamped before
 // its request was sent can be that.

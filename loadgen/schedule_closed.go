@@ -13,7 +13,7 @@ type closedSchedule struct {
 	blocked backPressure
 	// blockedWhenDue is what that clock read when each slot's request became due.
 	blockedWhenDue []int64
-	size           int
+	size           int // of a write; with a mix of sizes, the largest
 	sizes          *record.SizeMix
 
 	clock    Clock
@@ -30,32 +30,23 @@ func newClosedSchedule(cfg Config, clock Clock, w *window, requests *outstanding
 	}
 }
 
+// send sends the requests that are due, in order, until the client refuses one or end has come.
 func (c *closedSchedule) send(now, end int64) (p pause, idle bool) {
-	switch {
-	case c.started:
-		return c.sendBatch(now, end, end), true
-	case now < c.window.origin:
-		return pause{until: c.window.origin}, true
+	if !c.started {
+		return c.start(now)
 	}
-	c.started = true
-	c.requests.queueAll(c.window.origin)
-	return pause{}, false
-}
-
-// sendQueued serves the drain, whose queue has a request only if the reply before it was read
-// within the window and delivered after it.
-func (c *closedSchedule) sendQueued(now, until int64) pause { return c.sendBatch(now, never, until) }
-
-// sendBatch sends the requests that are due, in order, until the client refuses one or end has come.
-func (c *closedSchedule) sendBatch(now, end, pauseUntil int64) pause {
-	p, queue, ops := pause{until: pauseUntil}, &c.requests.queue, c.sender.ops
+	p.until = end
+	queue, ops := &c.requests.queue, c.sender.ops
 	if queue.len() == 0 {
-		return p
+		return p, true
 	}
-	accepts := c.sender.accepts()
+	accepts := anyKind
+	if !c.sender.client.Ready() {
+		accepts = c.sender.acceptsWithoutLeader()
+	}
 	if !accepts.includes(ops.next.Kind) {
 		c.blocked.stop(now) // the wait for a leader is schedule lag, not latency
-		return p
+		return p, true
 	}
 	batch := transmission{began: now}
 	for queue.len() > 0 && accepts.includes(ops.next.Kind) {
@@ -77,7 +68,7 @@ func (c *closedSchedule) sendBatch(now, end, pauseUntil int64) pause {
 			c.blocked.add(batch.remainder(now))
 			break
 		}
-		if kind == Write {
+		if kind == Write && c.size >= minTransmitted {
 			batch.add(sizeOf(c.size, c.sizes, number))
 		}
 		p.afterSend = true
@@ -85,6 +76,24 @@ func (c *closedSchedule) sendBatch(now, end, pauseUntil int64) pause {
 	if p.afterSend {
 		c.sender.client.Flush()
 	}
+	return p, true
+}
+
+// start makes every thread's first request due at the origin.
+func (c *closedSchedule) start(now int64) (p pause, idle bool) {
+	if now < c.window.origin {
+		return pause{until: c.window.origin}, true
+	}
+	c.started = true
+	c.requests.queueAll(c.window.origin)
+	return pause{}, false
+}
+
+// sendQueued serves the drain, whose queue has a request only if the reply before it was read
+// within the window and delivered after it.
+func (c *closedSchedule) sendQueued(now, until int64) pause {
+	p, _ := c.send(now, never)
+	p.until = min(p.until, until)
 	return p
 }
 

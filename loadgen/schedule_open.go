@@ -109,7 +109,7 @@ func (o *openSchedule) offerBurst(due, now int64) {
 // offerWithoutLeader drops a burst, except for the reads that a follower can serve.
 func (o *openSchedule) offerWithoutLeader(due, now int64, phase phase) {
 	ops := o.sender.ops
-	if !o.sender.readsWithoutLeader() {
+	if !o.sender.acceptsWithoutLeader().includes(Read) {
 		o.meter.dropped(noLeader, o.burst, ops.next.Kind, phase, due, now)
 		return
 	}
@@ -178,7 +178,10 @@ func (o *openSchedule) sendQueued(now, until int64) pause {
 	if queue.len() == 0 {
 		return p
 	}
-	began, accepts := now, o.sender.accepts()
+	began, accepts := now, anyKind
+	if !o.sender.client.Ready() {
+		accepts = o.sender.acceptsWithoutLeader()
+	}
 	for queue.len() > 0 && accepts.includes(o.sender.ops.next.Kind) {
 		if p.afterSend {
 			now = o.clock.Now()

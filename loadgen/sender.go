@@ -29,22 +29,16 @@ func (s *sender) connect(c Client, can ClientCapabilities) {
 	}
 }
 
-// readsWithoutLeader reports whether the client accepts reads although it is not Ready.
-func (s *sender) readsWithoutLeader() bool {
-	return s.hasReads && s.can.LeaderlessReader != nil && s.can.LeaderlessReader.ReadsWithoutLeader()
-}
-
 // kindSet is a set of [Kind].
 type kindSet uint8
 
+const anyKind kindSet = 1<<Write | 1<<Read
+
 func (k kindSet) includes(kind Kind) bool { return k&(1<<kind) != 0 }
 
-// accepts returns the kinds of operation for which the client knows a node.
-func (s *sender) accepts() kindSet {
-	switch {
-	case s.client.Ready():
-		return 1<<Write | 1<<Read
-	case s.readsWithoutLeader():
+// acceptsWithoutLeader returns what the client can send while it is not Ready: reads, or nothing.
+func (s *sender) acceptsWithoutLeader() kindSet {
+	if reader := s.can.LeaderlessReader; s.hasReads && reader != nil && reader.ReadsWithoutLeader() {
 		return 1 << Read
 	}
 	return 0

@@ -10,11 +10,14 @@ func (t *serviceTimes) observe(kind Kind, sample int64) {
 		stepDivisor = 64
 		seed        = 1000 // lets an estimate of 0 grow
 	)
-	if median := t[kind]; sample > median {
-		t[kind] += (median + seed) / stepDivisor
-	} else {
-		t[kind] -= median / stepDivisor
+	// Both steps are computed, so that this compiles without a branch, which would be
+	// mispredicted for every other sample.
+	median := t[kind]
+	next, up := median-median/stepDivisor, median+(median+seed)/stepDivisor
+	if sample > median {
+		next = up
 	}
+	t[kind] = next
 }
 
 // shortest is that of the faster kind, among those that have had a reply.
