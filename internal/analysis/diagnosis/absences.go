@@ -4,142 +4,153 @@ import (
 	"fmt"
 	"slices"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 )
 
 // These rules find members that were lost during the window, even if they are back at its end.
 
-// absence ranks such a finding. It comes first unless it is of a run's own cluster, where an overload can silence a member.
-func (v *view) absence(f finding) []finding {
-	if v.loaded && !v.existing {
-		return []finding{f.as(aside)}
-	}
-	return []finding{f.as(failure)}
-}
-
-func (v *view) restartsOf(node int) (at []float64) {
-	for p, later := range v.whole(signals.StartTime, node).steps {
-		if later > 1 {
-			at = append(at, p.to)
-		}
-	}
-	return at
-}
-
-// heldUp reports whether an interruption can have kept a node from answering within a period.
-func (v *view) heldUp(node int, p period) bool {
-	return slices.ContainsFunc(v.stalls, func(s interruption) bool { return s.node == node && s.lasted >= longStall && s.overlaps(p) })
-}
-
-// awayTime is for how long a node did not answer, unless an interruption accounts for that.
-func (v *view) awayTime(node int) (total, first float64) {
-	up := v.whole(signals.Up, node)
-	for p := range up.steps {
-		if up.value(p.to) == 0 && !v.heldUp(node, p) {
+// downtime is for how long a node did not answer, unless an interruption accounts for that, and when that was first seen.
+func downtime(all *evidence.Signals, interruptions evidence.Interruptions, node int) (total, first float64) {
+	up := all.Node(signals.Up, node)
+	for p := range up.Steps() {
+		if up.At(p.To) == 0 && !heldUp(interruptions, node, p) {
 			if total == 0 {
-				first = p.to
+				first = p.To
 			}
-			total += p.length()
+			total += p.Length()
 		}
 	}
 	return total, first
 }
 
-func restarts(v *view) []finding {
-	nodes := results.Where(v.nodes, func(n int) bool { return v.restartsOf(n) != nil })
+func restartedNodes(members evidence.Members) []int {
+	return results.Where(members.Nodes, func(n int) bool { return len(members.Restarts(n)) > 0 })
+}
+
+// restarts finds the members that came back as new processes.
+func restarts(e evidence.Evidence) []finding {
+	const shortestStated = 1 // second, because a restart between two readings shows no downtime
+
+	nodes := restartedNodes(e.Members)
 	if len(nodes) == 0 {
 		return nil
 	}
-	n := slices.MaxFunc(nodes, func(a, b int) int { return len(v.restartsOf(a)) - len(v.restartsOf(b)) })
-	f := found(NodeDown, 0, nodes, "%s restarted", named(nodes))
-	at := v.restartsOf(n)
-	if len(at) > 1 {
-		f.Summary = fmt.Sprintf("node %d keeps restarting: %d times in %s", n, len(at), age(v.window))
+	n := slices.MaxFunc(nodes, func(a, b int) int { return len(e.Members.Restarts(a)) - len(e.Members.Restarts(b)) })
+	times := e.Members.Restarts(n)
+	down, _ := downtime(e.Signals, e.Interruptions, n)
+	f := found(NodeDown, nodes, "%s restarted", named(nodes)).
+		because("node %d was back at %.0f s, and did not answer for about %s in all", n, times[len(times)-1], age(max(down, shortestStated)))
+	if len(times) > 1 {
+		f.Summary = fmt.Sprintf("node %d keeps restarting: %d times in %s", n, len(times), age(e.Signals.Duration()))
 	}
-	away, _ := v.awayTime(n)
-	f = f.because("node %d was back at %.0f s, and did not answer for about %s in all", n, at[len(at)-1], age(max(away, 1)))
-	f.topic = adviceRestarts
-	return v.absence(f)
+	return only(f.withTopic(adviceRestarts).withPriority(memberPriority(e)))
 }
 
-// absences are those of nodes that came back as the same process.
-func absences(v *view) []finding {
-	nodes := results.Where(v.nodes, func(n int) bool {
-		away, _ := v.awayTime(n)
-		_, busy := v.lastingHandicap(n)
-		// A monitoring system can lose a member that its peers still reach.
-		reached := v.scraped && every(v.nodes, func(peer int) bool {
-			return peer == n || v.whole(signals.Peers, peer).least() >= float64(len(v.nodes)-1)
+// absentIntervals is the downtime that an absence must exceed, so that one missed reading is none.
+const absentIntervals = 1.5
+
+// absences finds the members that did not answer for a time, and then did again.
+func absences(e evidence.Evidence) []finding {
+	members := e.Members
+	// A monitoring system can lose a member that its peers still reach.
+	reachedByPeers := func(node int) bool {
+		return e.Signals.Scraped() && every(members.Nodes, func(peer int) bool {
+			return peer == node || e.Signals.Node(signals.Peers, peer).Min() >= members.Peers()
 		})
-		return away > 1.5*v.interval && !v.gone(n) && !v.down(n) && !busy && !reached
+	}
+	nodes := results.Where(members.Nodes, func(n int) bool {
+		down, _ := downtime(e.Signals, e.Interruptions, n)
+		cameBack := !members.Gone(n) && !members.Down(n)
+		return down > absentIntervals*e.Signals.Interval() && cameBack && !overloaded(e, n) && !reachedByPeers(n)
 	})
 	if len(nodes) == 0 {
 		return nil
 	}
-	away, first := v.awayTime(nodes[0])
-	return v.absence(found(NodeDown, 0, nodes, "%s did not answer for about %s, from %.0f s", named(nodes), age(away), first).fix(checkNode))
-}
-
-// answering returns the nodes that answered at a time.
-func (v *view) answering(nodes []int, at float64) []int {
-	return results.Where(nodes, func(n int) bool { return v.whole(signals.Up, n).value(at) > 0.5 && !v.disabled(n, at) })
+	down, first := downtime(e.Signals, e.Interruptions, nodes[0])
+	return only(found(NodeDown, nodes, "%s did not answer for about %s, from %.0f s", named(nodes), age(down), first).
+		withAdvice(checkNode).withPriority(memberPriority(e)))
 }
 
 // pastOutage finds a time without a quorum that ended within the window. A silent majority may only
 // have lost the observer, so the others must have had no leader, or its members must have restarted.
-func pastOutage(v *view) []finding {
-	leaderless := func(nodes []int, at float64) bool {
-		return len(nodes) > 0 && every(nodes, func(n int) bool {
-			has := v.whole(signals.HasLeader, n)
-			return has.known() && has.value(at) == 0
-		})
-	}
-	restarting := func(n int, at float64) bool {
-		up := v.whole(signals.Up, n)
-		back := results.Where(up.at, func(then float64) bool { return then > at && up.value(then) > 0 })
-		return up.value(at) == 0 && len(back) > 0 && slices.ContainsFunc(v.restartsOf(n), func(then float64) bool { return then > at && then <= back[0]+v.missed() })
-	}
-	lost := results.Where(v.readings(), func(p period) bool {
-		left := v.answering(v.voters, p.to)
-		return 2*len(left) <= len(v.voters) && len(left) < len(v.voters) &&
-			(leaderless(left, p.to) || 2*len(results.Where(v.voters, func(n int) bool { return restarting(n, p.to) })) >= len(v.voters))
+func pastOutage(e evidence.Evidence) []finding {
+	members, voters := e.Members, e.Members.Voters
+	outage := results.Where(e.Signals.Intervals(), func(p evidence.Period) bool {
+		left := members.Answering(voters, p.To)
+		if members.IsMajority(len(left)) || len(left) == len(voters) {
+			return false
+		}
+		restarting := results.Where(voters, func(n int) bool { return isRestarting(e.Signals, members, n, p.To) })
+		return hadNoLeader(e.Signals, left, p.To) || !members.IsMajority(len(voters)-len(restarting))
 	})
-	if len(lost) == 0 || lost[len(lost)-1].to > v.end().from {
+	if len(outage) == 0 || outage[len(outage)-1].To > e.Signals.End().From { // downNodes reports one that lasts
 		return nil
 	}
-	left := v.answering(v.nodes, lost[0].to)
-	nodes := results.Where(v.nodes, func(n int) bool { return !slices.Contains(left, n) })
-	f := found(NodeDown, v.window, nodes, "no quorum %s: %s did not answer", timesOf(lost), named(nodes))
-	if !v.loaded {
-		f.standing = failure
+	began := outage[0].To
+	nodes := except(members.Nodes, members.Answering(members.Nodes, began))
+	f := found(NodeDown, nodes, "no quorum %s: %s did not answer", timesOf(outage), named(nodes)).withCost(e.Signals.Duration())
+	if e.Load.Watch {
+		f.priority = failure
 	}
-	if !leaderless(v.answering(v.voters, lost[0].to), lost[0].to) {
-		return []finding{f.because("they came back as new processes").fix("%s", v.advice(adviceRestarts))}
+	if hadNoLeader(e.Signals, members.Answering(voters, began), began) {
+		return only(f.because("the others reported that they had no leader").withAdvice(checkNode))
 	}
-	return []finding{f.because("the others reported that they had no leader").fix(checkNode)}
+	return only(f.because("they came back as new processes").withTopic(adviceRestarts))
 }
 
-// partitions finds members that answer the observer, but have lost each other.
-func partitions(v *view) []finding {
-	cut := func(n int) []period {
-		peers := v.whole(signals.Peers, n)
-		return results.Where(v.readings(), func(p period) bool {
-			all := len(v.answering(v.nodes, p.from)) == len(v.nodes) && len(v.answering(v.nodes, p.to)) == len(v.nodes)
-			return all && len(peers.within(p).at) > 0 && peers.within(p).peak() < float64(len(v.nodes)-1)
-		})
+// hadNoLeader reports whether there are nodes, and all of them said at a time that they had no leader.
+func hadNoLeader(all *evidence.Signals, nodes []int, at float64) bool {
+	return len(nodes) > 0 && every(nodes, func(n int) bool {
+		hasLeader := all.Node(signals.HasLeader, n)
+		return hasLeader.Known() && hasLeader.At(at) == 0
+	})
+}
+
+// isRestarting reports whether a node was down at a time, and was a new process when it next answered.
+func isRestarting(all *evidence.Signals, members evidence.Members, node int, at float64) bool {
+	up := all.Node(signals.Up, node)
+	if up.At(at) != 0 {
+		return false
 	}
-	nodes := results.Where(v.nodes, func(n int) bool { return len(cut(n)) >= 3 })
-	if len(nodes) == 0 || len(v.unaddressed) > 0 || slices.ContainsFunc(v.nodes, func(n int) bool { return v.restartsOf(n) != nil }) {
+	for back := range up.All() {
+		if back > at && up.At(back) > 0 {
+			return slices.ContainsFunc(members.Restarts(node), func(seen float64) bool { return seen > at && seen <= back+all.MaxGap() })
+		}
+	}
+	return false
+}
+
+// partitionIntervals is the least number of intervals in which a member must lack a peer. Empirical.
+const partitionIntervals = 3
+
+// partitions finds members that answer the observer, but have lost each other. A member that
+// restarted or that has no address explains a missing peer too.
+func partitions(e evidence.Evidence) []finding {
+	members := e.Members
+	if len(members.Unaddressed) > 0 || len(restartedNodes(members)) > 0 {
 		return nil
 	}
-	fewest := func(n int) float64 { return v.whole(signals.Peers, n).least() }
-	n := slices.MinFunc(nodes, func(a, b int) int { return int(fewest(a) - fewest(b)) })
-	nodes = results.Where(nodes, func(o int) bool { return fewest(o) == fewest(n) })
-	f := found(Partition, 0, nodes, "every member answers, but %s reached only %.0f of %d peers", named(nodes), fewest(n), len(v.nodes)-1).
-		because("that lasted %s", timesOf(cut(n)))
-	if has := v.whole(signals.HasLeader, n); has.known() && has.least() == 0 {
+	allAnswer := func(at float64) bool { return len(members.Answering(members.Nodes, at)) == len(members.Nodes) }
+	lackingPeers := func(n int) []evidence.Period {
+		return results.Where(e.Signals.Intervals(), func(p evidence.Period) bool {
+			peers := e.Signals.Node(signals.Peers, n).Within(p)
+			return peers.Known() && peers.Max() < members.Peers() && allAnswer(p.From) && allAnswer(p.To)
+		})
+	}
+	nodes := results.Where(members.Nodes, func(n int) bool { return len(lackingPeers(n)) >= partitionIntervals })
+	if len(nodes) == 0 {
+		return nil
+	}
+	// Both sides of a partition lack peers. The side with fewer is the one that is cut off.
+	fewestPeers := func(n int) float64 { return e.Signals.Node(signals.Peers, n).Min() }
+	n := slices.MinFunc(nodes, func(a, b int) int { return int(fewestPeers(a) - fewestPeers(b)) })
+	nodes = results.Where(nodes, func(other int) bool { return fewestPeers(other) == fewestPeers(n) })
+	f := found(Partition, nodes, "every member answers, but %s reached only %.0f of %.0f peers", named(nodes), fewestPeers(n), members.Peers()).
+		because("that lasted %s", timesOf(lackingPeers(n)))
+	if e.Signals.Node(signals.HasLeader, n).EverZero() {
 		f = f.because("node %d had no leader meanwhile, and so could not serve its clients", n)
 	}
-	return v.absence(f)
+	return only(f.withPriority(memberPriority(e)))
 }

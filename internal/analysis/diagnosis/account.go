@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 	"raftrig/record"
@@ -63,120 +64,121 @@ func slowestFirst(parts []record.Part) []record.Part {
 }
 
 // accounts says where the time of usual and of slow requests went. Both are nil without a latency.
-func (v *view) accounts() (median, tail *record.Account) {
-	if v.p50 <= 0 || v.unserved > 0.25 {
+func accounts(e evidence.Evidence) (median, tail *record.Account) {
+	if e.Latency.P50 <= 0 || e.Load.Unserved > evidence.UnservedSkewsMedian {
 		return nil, nil
 	}
-	m, t := newAccount("p50", v.p50), newAccount("p99", max(v.p50, v.p99))
-	if v.focus != (period{0, v.window}) {
-		m.Figure = "the slow part's usual"
-	} else if !v.loaded {
-		m.Figure = "usual write"
-	} else if v.fewForP50 {
-		m = newAccount("mean", v.mean)
-	}
-	if longest := longestOf(v.spells); !v.loaded && longest.unseen {
-		t = newAccount(longestDelay, max(v.p50, v.worst, v.usual+longest.excess-longest.estimated))
-	} else if !v.loaded {
-		t = newAccount(slowestWrite, max(v.p50, v.worst))
-	} else if v.unserved > manyUnserved {
-		t = newAccount("slowest served", max(v.p50, v.worst))
-	} else if v.fewForP99 {
-		t = newAccount("slowest request", max(v.p50, v.worst))
-	}
-	v.medianStages(m)
-	v.tailStages(t)
-	v.byMemberAndType(m, t)
+	m, t := medianAccount(e), tailAccount(e)
+	addMedianStages(e, m)
+	addTailStages(e, t)
+	addMembers(e, m, t)
+	addTypes(e, m, t)
 	return m.Account, t.Account
 }
 
-// medianStages counts one round trip and one sync, which is the least that a write waits for.
-func (v *view) medianStages(a account) {
-	if len(v.stages) > 0 {
-		a.timed(v.stages)
+// medianAccount names the figure for what it is, which is p50 only for enough requests of a whole run.
+func medianAccount(e evidence.Evidence) account {
+	switch {
+	case !e.Focus.IsWindow():
+		return newAccount("the slow part's usual", e.Latency.P50)
+	case e.Load.Watch:
+		return newAccount("usual write", e.Latency.P50)
+	case e.Latency.FewForP50:
+		return newAccount("mean", e.Latency.Mean)
+	}
+	return newAccount("p50", e.Latency.P50)
+}
+
+// tailAccount takes the slowest request where p99 is not known.
+func tailAccount(e evidence.Evidence) account {
+	slowest, worst := max(e.Latency.P50, e.Latency.Max), e.Tail.Periods.Worst()
+	switch {
+	case e.Load.Watch && worst.Untimed:
+		return newAccount(longestDelay, max(slowest, e.Tail.Usual+worst.Excess-worst.Unproven))
+	case e.Load.Watch:
+		return newAccount(slowestWrite, slowest)
+	case e.Load.ManyUnserved():
+		return newAccount("slowest served", slowest)
+	case e.Latency.FewForP99:
+		return newAccount("slowest request", slowest)
+	}
+	return newAccount("p99", max(e.Latency.P50, e.Latency.P99))
+}
+
+// addMedianStages prefers the leader's own timing. Otherwise it counts one round trip and one sync,
+// which is the least that a write waits for.
+func addMedianStages(e evidence.Evidence, a account) {
+	if len(e.Latency.MedianStages) > 0 {
+		a.timed(e.Latency.MedianStages)
 		return
 	}
-	a.stage("client", v.usualLag)
-	a.stage("round trips", v.clientTrip())
-	if v.readOnly {
+	a.stage("client", e.Client.MedianLag)
+	a.stage("round trips", e.Path.ClientRTT())
+	if e.Load.ReadOnly {
 		return
 	}
-	a.stage("round trips", v.quorumTrip(v.leader))
-	sync := v.quorum(v.sync)
-	for _, n := range v.slowMembers {
-		sync = max(sync, v.sync(n))
+	a.stage("round trips", e.Path.QuorumRTT())
+	sync := e.Members.QuorumTime(e.Disks.SyncTime)
+	for _, n := range e.Path.SlowMembers {
+		sync = max(sync, e.Disks.SyncTime(n))
 	}
 	a.stage("sync", sync)
-	a.stage("apply", v.timePer(signals.ApplyTime, signals.Applies, v.leader))
+	a.stage("apply", e.Focus.MeanTime(signals.ApplyTime, signals.Applies, e.Leader))
 }
 
-// tailStages otherwise divides the excess over the median as the slow periods are divided.
-func (v *view) tailStages(a account) {
-	if len(v.tailTimes) > 0 && v.unserved <= manyUnserved && !v.fewForP99 {
-		a.timed(v.tailTimes)
+// addTailStages prefers the leader's own timing. Otherwise it divides the excess over the median as
+// the slow periods are divided among their causes.
+func addTailStages(e evidence.Evidence, a account) {
+	if len(e.Latency.TailStages) > 0 && !e.Load.ManyUnserved() && !e.Latency.FewForP99 {
+		a.timed(e.Latency.TailStages)
 		return
 	}
-	a.stage("as usual", v.p50)
+	a.stage("as usual", e.Latency.P50)
 	excess := a.UnexplainedUS / 1e6
-	for _, m := range v.mechanisms() {
-		a.stage(m.cause, excess*ratio(excessOf(v.spellsBy(m)), excessOf(v.spells)))
+	for _, kind := range e.Tail.Periods.Kinds() {
+		a.stage(mechanisms[kind].cause, excess*e.Tail.Share(e.Tail.Periods.CausedBy(kind)))
 	}
 }
 
-// byMemberAndType uses a run's own requests, and otherwise those that the servers have timed.
-func (v *view) byMemberAndType(median, tail account) {
-	for _, n := range v.nodes {
-		if name := named([]int{n}); v.loaded {
-			addPart(&median.Members, "reads on "+name, v.reads[n].p50)
-			addPart(&tail.Members, "reads on "+name, v.reads[n].p99)
+// addMembers uses a run's own reads, or in a watch the writes that each member has timed.
+func addMembers(e evidence.Evidence, median, tail account) {
+	for _, n := range e.Members.Nodes {
+		name := named([]int{n})
+		if e.Load.Watch {
+			writes := e.Requests.TimedWrites(n)
+			addPart(&median.Members, name, writes.Overlapping(e.Focus.Period, e.Signals.Interval()).TypicalP50())
+			addPart(&tail.Members, name, writes.Max())
 		} else {
-			own := v.timedWrites([]int{n})
-			addPart(&median.Members, name, usualOf(results.Where(own, func(s second) bool { return v.focus.overlaps(period{s.at, s.at + v.interval}) })))
-			addPart(&tail.Members, name, worstOf(own))
+			addPart(&median.Members, "reads on "+name, e.Latency.Reads[n].P50)
+			addPart(&tail.Members, "reads on "+name, e.Latency.Reads[n].P99)
 		}
 	}
-	types := v.types
-	if !v.loaded {
-		types = v.servedTypes()
+}
+
+// addTypes uses a run's own requests, or in a watch those that the servers have timed.
+func addTypes(e evidence.Evidence, median, tail account) {
+	types := e.Latency.Types
+	if e.Load.Watch {
+		types = e.Requests.TimedTypes(e.Focus.Period)
 	}
 	for _, t := range types {
-		addPart(&median.Types, t.name, t.p50)
-		addPart(&tail.Types, t.name, t.p99)
+		name := t.Name
+		if t.BySize {
+			name = "writes of " + size(t.WriteSize)
+		}
+		addPart(&median.Types, name, t.P50)
+		addPart(&tail.Types, name, t.P99)
 	}
 	for _, a := range []account{median, tail} {
 		a.Types = slowestFirst(a.Types)[:min(len(a.Types), maxTypes)]
 	}
 }
 
-// requestType is the latency of one type of request.
-type requestType struct {
-	name string
-	readLatency
-}
-
-// servedTypes has, for each type, the median of all members' readings and the longest request.
-func (v *view) servedTypes() (all []requestType) {
-	means := map[string][]float64{}
-	for _, p := range v.parts[signals.Requests] {
-		i := slices.IndexFunc(all, func(t requestType) bool { return t.name == p.of })
-		if i < 0 {
-			i, all = len(all), append(all, requestType{name: p.of})
-		}
-		time := v.partLike(p, signals.RequestTime)
-		for step, count := range p.steps {
-			if mean := ratio(time.gain(step), count); mean > 0 {
-				if all[i].p99 = max(all[i].p99, mean); step.overlaps(v.focus) {
-					means[p.of] = append(means[p.of], mean)
-				}
-			}
-		}
-		all[i].p50, all[i].p99 = results.Quantile(means[p.of], 0.5), max(all[i].p99, v.partLike(p, signals.RequestLongest).peak())
-	}
-	return all
-}
-
-// accountText omits the stages below a twentieth, and lists that have nothing to compare.
+// accountText omits the small stages, and lists that have nothing to compare.
 func accountText(a *record.Account) string {
+	// A stage is shown from one part in smallStage of the figure, and a list has shownItems.
+	const smallStage, shownItems = 20, 3
+
 	if a == nil {
 		return ""
 	}
@@ -188,10 +190,10 @@ func accountText(a *record.Account) string {
 	if figure == longestDelay || figure == slowestWrite {
 		figure += " at least"
 	}
-	text := fmt.Sprintf("%s %s: %s", figure, duration(a.US/1e6), list(results.Where(stages, func(p record.Part) bool { return p.US >= a.US/20 }), " + "))
+	text := fmt.Sprintf("%s %s: %s", figure, duration(a.US/1e6), list(results.Where(stages, func(p record.Part) bool { return p.US >= a.US/smallStage }), " + "))
 	for _, parts := range [][]record.Part{slowestFirst(a.Members), a.Types} {
 		if len(parts) > 1 {
-			text += "; " + list(parts[:min(len(parts), 3)], ", ")
+			text += "; " + list(parts[:min(len(parts), shownItems)], ", ")
 		}
 	}
 	return text

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/catalog"
 	"raftrig/record"
 )
@@ -15,7 +16,7 @@ import (
 // outputs no longer show it from records.
 const AdviceRevision = 1
 
-// The topics of advice, beside the causes.
+// The topics of advice other than the causes.
 const (
 	adviceLog           = "log"     // the setting that places the log
 	adviceBuffers       = "buffers" // the settings that size socket buffers
@@ -147,24 +148,36 @@ var remedies = map[string]remedy{
 
 // Advice is the advice for a cause of which only the name is known.
 func Advice(product, cause string, existing bool) string {
-	return (&view{product: product, existing: existing}).advice(cause)
+	return advisor{product: product, existing: existing}.on(cause)
 }
 
-// advised gives a finding the advice for its topic or its cause, unless its rule has given some.
-func (v *view) advised(f finding) record.Cause {
-	if f.Name == SlowApply && v.apply > 0 { // a profile would only find that
+// advisor words advice for one cluster.
+type advisor struct {
+	product                        string
+	existing, emulatedDisks, tuned bool
+	// costlyApply means that the run has set APPLY.
+	costlyApply bool
+}
+
+func advisorFor(s evidence.Setup) advisor {
+	return advisor{product: s.Product, existing: s.Existing, emulatedDisks: s.EmulatedDisks, tuned: s.Tuned(), costlyApply: s.ApplyCost > 0}
+}
+
+// complete gives a finding the advice for its topic or its cause, unless its rule has given some.
+func (a advisor) complete(f finding) record.Cause {
+	if f.Name == SlowApply && a.costlyApply { // a profile would only find APPLY
 		f.topic = adviceAskedApply
 	}
 	if f.Advice == "" {
-		f.Advice = v.advice(cmp.Or(f.topic, f.Name))
+		f.Advice = a.on(cmp.Or(f.topic, f.Name))
 	}
 	return f.Cause
 }
 
-// advice says in one line what to do about a topic, and at what cost. It is "" if nothing is known.
-func (v *view) advice(topic string) string {
-	r, own := remedies[topic], catalog.Find(v.product).Advice
-	if v.existing {
+// on says in one line what to do about a topic, and at what cost. It is "" if nothing is known.
+func (a advisor) on(topic string) string {
+	r, own := remedies[topic], catalog.Find(a.product).Advice
+	if a.existing {
 		r.always = cmp.Or(r.existing, r.always)
 	}
 	if strings.Contains(r.always.Text, "{log}") {
@@ -174,48 +187,48 @@ func (v *view) advice(topic string) string {
 		"{log}", cmp.Or(own[adviceLog].Text, "the log"),
 		"{buffers}", cmp.Or(own[adviceBuffers].Text, "net.ipv4.tcp_rmem and net.ipv4.tcp_wmem"),
 	).Replace(r.always.Text)
-	return joinPresent(v.adviceText(r.always), v.adviceText(cmp.Or(own[topic], r.otherwise)))
+	return joinPresent(a.text(r.always), a.text(cmp.Or(own[topic], r.otherwise)))
 }
 
-// adviceWithTime says how to raise a timeout to ms.
-func (v *view) adviceWithTime(topic string, ms float64) string {
-	return strings.ReplaceAll(v.advice(topic), "{ms}", strconv.FormatFloat(math.Ceil(ms), 'f', 0, 64))
+// onTimeout says how to raise a timeout to ms.
+func (a advisor) onTimeout(topic string, ms float64) string {
+	return strings.ReplaceAll(a.on(topic), "{ms}", strconv.FormatFloat(math.Ceil(ms), 'f', 0, 64))
 }
 
-// windowAdvice prefers the product's advice, which has the settings' bounds, to their bare names.
-func (v *view) windowAdvice() string {
-	if own := catalog.Find(v.product).Advice[ReplicationWindow]; own.Cost != "" {
-		return v.adviceText(own)
+// onWindow prefers the product's advice, which has the settings' bounds, to their bare names.
+func (a advisor) onWindow(settings string) string {
+	if own := catalog.Find(a.product).Advice[ReplicationWindow]; own.Cost != "" {
+		return a.text(own)
 	}
-	return v.adviceText(change("raise "+v.windowSettings, "", remedies[ReplicationWindow].otherwise.Cost))
+	return a.text(change("raise "+settings, "", remedies[ReplicationWindow].otherwise.Cost))
 }
 
-// adviceText says how to follow advice: by raftrig's options, or on an existing cluster by a procedure.
-func (v *view) adviceText(a catalog.Advice) string {
-	if a.Text == "" {
+// text says how to follow advice: by raftrig's options, or on an existing cluster by a procedure.
+func (a advisor) text(advice catalog.Advice) string {
+	if advice.Text == "" {
 		return ""
 	}
 	var options, cost, steps string
 	switch {
-	case v.existing:
-		a.Cost = cmp.Or(a.Cost, "not stated")
-		if a.Steps != "" {
-			steps = "follow " + catalog.Procedures + "#" + a.Steps
+	case a.existing:
+		advice.Cost = cmp.Or(advice.Cost, "not stated")
+		if advice.Steps != "" {
+			steps = "follow " + catalog.Procedures + "#" + advice.Steps
 		}
-	case v.emulatedDisks && strings.HasPrefix(a.Options, "DATA_DIR"): // which can only slow an emulated disk
+	case a.emulatedDisks && strings.HasPrefix(advice.Options, "DATA_DIR"): // which can only slow an emulated disk
 		options = "DISK, SYNC_LATENCY"
-	case v.setting(record.Profile) == record.Tuned:
-		options = strings.TrimPrefix(a.Options, "PROFILE=tuned, or ")
+	case a.tuned:
+		options = strings.TrimPrefix(advice.Options, "PROFILE=tuned, or ")
 	default:
-		options = a.Options
+		options = advice.Options
 	}
-	if a.Cost != "" && a.Cost != catalog.Free {
-		cost = "cost: " + a.Cost
+	if advice.Cost != "" && advice.Cost != catalog.Free {
+		cost = "cost: " + advice.Cost
 	}
 	if notes := joinPresent(options, cost); notes != "" {
-		a.Text += " (" + notes + ")"
+		advice.Text += " (" + notes + ")"
 	}
-	return joinPresent(a.Text, steps)
+	return joinPresent(advice.Text, steps)
 }
 
 func joinPresent(parts ...string) string {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/catalog"
 	"raftrig/internal/results/signals"
 	"raftrig/record"
@@ -45,7 +46,7 @@ func TestAdviceForEveryProduct(t *testing.T) {
 	for _, p := range append([]catalog.Product{{Name: "mine"}}, catalog.Products...) {
 		for topic := range remedies {
 			for _, existing := range []bool{false, true} {
-				got := (&view{product: p.Name, existing: existing}).adviceWithTime(topic, 1)
+				got := advisor{product: p.Name, existing: existing}.onTimeout(topic, 1)
 				if got == "" || strings.ContainsAny(got, "{|\n") || existing && (strings.Contains(got, "SERVER_FLAGS") || discards.MatchString(got)) {
 					t.Errorf("%s, %s, existing %v: %q", p.Name, topic, existing, got)
 				}
@@ -77,20 +78,20 @@ func TestRulesAdviseSafely(t *testing.T) {
 }
 
 func TestAdviceText(t *testing.T) {
-	own := func(product string) *view {
-		return &view{product: product, settings: map[string]string{record.Profile: record.Tuned}}
+	own := func(product string) advisor {
+		return advisorFor(evidence.Setup{Product: product, Settings: map[string]string{record.Profile: record.Tuned}})
 	}
-	existing := func(product string) *view { return &view{product: product, existing: true} }
+	existing := func(product string) advisor { return advisorFor(evidence.Setup{Product: product, Existing: true}) }
 	released := catalog.Advice{Text: "raise x", Options: "PROFILE=tuned, or X"}
 	for _, c := range [][2]string{
-		{existing("nats").advice(DiskLatency), "move the files of store_dir to a persistent disk with faster syncs (cost: one node at a time is down); follow $(raftrig home)/docs/procedures.md#move-the-log"},
-		{own("mine").advice(DiskLatency), "move the files of the log to a persistent disk with faster syncs (DATA_DIR; cost: one node at a time is down)"},
-		{own("mine").adviceText(released), "raise x (X)"},
-		{existing("mine").adviceText(released), "raise x (cost: not stated)"},
-		{own("raftrs").adviceWithTime(adviceElection, 2500.2), "raise election_tick until it lasts 2501 ms (ELECTION_TIMEOUT=2501ms; cost: slower failover)"},
-		{existing("mine").adviceWithTime(adviceElection, 3000), "raise the election timeout to 3000 ms (cost: slower failover)"},
-		{own("nats").adviceWithTime(adviceElection, 8000), "NATS fixes its election timeout at 4 to 9 s, so only removing the cause helps"},
-		{own("etcd").adviceWithTime(adviceAppendTimeout, 300), ""},
+		{existing("nats").on(DiskLatency), "move the files of store_dir to a persistent disk with faster syncs (cost: one node at a time is down); follow $(raftrig home)/docs/procedures.md#move-the-log"},
+		{own("mine").on(DiskLatency), "move the files of the log to a persistent disk with faster syncs (DATA_DIR; cost: one node at a time is down)"},
+		{own("mine").text(released), "raise x (X)"},
+		{existing("mine").text(released), "raise x (cost: not stated)"},
+		{own("raftrs").onTimeout(adviceElection, 2500.2), "raise election_tick until it lasts 2501 ms (ELECTION_TIMEOUT=2501ms; cost: slower failover)"},
+		{existing("mine").onTimeout(adviceElection, 3000), "raise the election timeout to 3000 ms (cost: slower failover)"},
+		{own("nats").onTimeout(adviceElection, 8000), "NATS fixes its election timeout at 4 to 9 s, so only removing the cause helps"},
+		{own("etcd").onTimeout(adviceAppendTimeout, 300), ""},
 	} {
 		if c[0] != c[1] {
 			t.Errorf("got %q, want %q", c[0], c[1])

@@ -4,96 +4,81 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results"
-	"raftrig/internal/results/signals"
 )
 
-func (v *view) cpu(node int) float64 { return v.of(signals.CPUTime, node).rate() }
+// These rules find a node's process that is short of CPU time. host.go has those for a whole host.
 
-func (v *view) throttled(node int) bool { return v.of(signals.Throttled, node).rate() >= 0.05 }
-
-// pingDelay is how late a process that cannot be inspected is with most of its replies, which need
-// only a core. A pause delays few of them.
-func (v *view) pingDelay(node int) float64 {
-	trip := v.trip(0, node)
-	late := v.of(signals.UsualReplyTime, node).median() - max(trip, v.of(signals.ReplyTime, 0).median())
-	if trip == 0 || late < trip || v.cpu(node) == 0 || v.of(signals.RunQueueTime, node).known() {
-		return 0
-	}
-	return late
-}
-
-func (v *view) starved(node int) bool { return v.pingDelay(node) >= slowStep }
-
-func (v *view) shortOfCPU(node int) bool { return v.throttled(node) || v.starved(node) }
-
-// polls reports whether the servers spin: even the followers have several threads that never sleep.
-func (v *view) polls() bool {
-	return len(v.voters) > 1 && every(v.voters, func(n int) bool { return v.of(signals.BusyThreads, n).median() >= 2 })
-}
-
-func (v *view) outOfCores(node int) bool {
-	if v.polls() && v.of(signals.RunQueueTime, node).rate() < 0.1 { // each spinning thread has its core
-		return false
-	}
-	return ratio(v.cpu(node), v.of(signals.Cores, node).median()) >= saturated
-}
-
-func cpuQuota(v *view) []finding {
-	nodes := results.Where(v.voters, v.throttled)
-	if !v.needs(nodes) {
+// cpuQuota finds voters that the kernel throttles.
+func cpuQuota(e evidence.Evidence) []finding {
+	nodes := results.Where(e.Members.Voters, e.CPUs.Throttled)
+	if !e.DependsOn(nodes) {
 		return nil
 	}
-	n := v.culprit(nodes)
-	return []finding{found(ServerCPU, 0, nodes, "a CPU quota throttles %s", named(nodes)).about(adviceQuota).
-		because("node %d gets %.2f cores, and is throttled for %s per second", n, v.cpu(n), duration(v.of(signals.Throttled, n).rate()))}
+	n := e.Path.Representative(nodes)
+	return only(found(ServerCPU, nodes, "a CPU quota throttles %s", named(nodes)).withTopic(adviceQuota).
+		because("node %d gets %.2f cores, and is throttled for %s per second", n, e.CPUs.Used(n), duration(e.CPUs.Throttling(n))))
 }
 
-func starvedNodes(v *view) []finding {
-	nodes := results.Where(v.voters, v.starved)
-	// Any member may have clients that no server times.
-	if len(nodes) == 0 || v.p50 > 0 && !v.needs(nodes) || v.outOfCores(v.culprit(nodes)) {
+// starvedNodes infers a shortage of CPU time from late pings, where the kernel's statistics cannot be read.
+func starvedNodes(e evidence.Evidence) []finding {
+	nodes := results.Where(e.Members.Voters, e.CPUs.Starved)
+	// If no latency is known, any member may have clients that wait.
+	if len(nodes) == 0 || e.Latency.P50 > 0 && !e.DependsOn(nodes) {
 		return nil
 	}
-	n := v.culprit(nodes)
-	return []finding{found(ServerCPU, 0, nodes, "probably a CPU quota or a busy host starves %s", named(nodes)).about(adviceStarved).
-		because("node %d uses %.2f cores, yet usually takes %s to answer a ping, which needs only a core", n, v.cpu(n), duration(v.of(signals.UsualReplyTime, n).median()))}
-}
-
-func busyCores(v *view) []finding {
-	nodes := results.Where(v.voters, v.outOfCores)
-	if !v.needs(nodes) {
+	n := e.Path.Representative(nodes)
+	if e.CPUs.Saturated(n) { // it gets its cores, and busyCores says so
 		return nil
 	}
-	n := v.culprit(nodes)
-	return []finding{found(ServerCPU, 0, nodes, "the CPU is saturated on %s", named(nodes)).
-		because("node %d uses %.2f of its %.3g cores", n, v.cpu(n), v.of(signals.Cores, n).median())}
+	return only(found(ServerCPU, nodes, "probably a CPU quota or a busy host starves %s", named(nodes)).withTopic(adviceStarved).
+		because("node %d uses %.2f cores, yet usually takes %s to answer a ping, which needs only a core", n, e.CPUs.Used(n), duration(e.CPUs.PingTime(n))))
 }
 
-// busyThreads names a node's threads that were busy in most readings.
-func (v *view) busyThreads(node int) []string {
-	readings := len(v.of(signals.BusyThreads, node).at)
-	return results.Map(results.Where(v.parts[signals.BusyThread], func(p part) bool {
-		return p.node == node && 2*len(p.within(v.focus).at) >= readings
-	}), func(p part) string { return p.of })
+// busyCores finds voters that use nearly all of their cores.
+func busyCores(e evidence.Evidence) []finding {
+	nodes := results.Where(e.Members.Voters, e.CPUs.Saturated)
+	if !e.DependsOn(nodes) {
+		return nil
+	}
+	n := e.Path.Representative(nodes)
+	return only(found(ServerCPU, nodes, "the CPU is saturated on %s", named(nodes)).
+		because("node %d uses %.2f of its %.3g cores", n, e.CPUs.Used(n), e.CPUs.Cores(n)))
+}
+
+// queueingFactor is how many times the floor a median that is no symptom must be to show that requests wait. Empirical.
+const queueingFactor = 2
+
+// wellAboveFloor reports whether requests wait for something, even if not for noticeably long.
+func wellAboveFloor(latency evidence.Latency, baseline evidence.Baseline) bool {
+	return latency.P50 >= queueingFactor*baseline.Floor
 }
 
 // saturatedThread explains a queue at a leader with cores to spare. CPU time cannot tell work from
-// spinning, so it requires time above the floor, and suspects first the threads that sleep on the followers.
-func saturatedThread(v *view) []finding {
-	count := v.of(signals.BusyThreads, v.leader).median()
-	if count == 0 || !v.slow() && (v.closed && v.polls() || v.p50 < 2*v.floor) {
+// spinning, so it requires that requests wait, which those of a closed loop always do.
+func saturatedThread(e evidence.Evidence) []finding {
+	leader := e.Leader
+	count := e.CPUs.BusyThreadCount(leader)
+	mayOnlySpin := e.Load.ClosedLoop && e.CPUs.Polling()
+	waits := e.Slow() || !mayOnlySpin && wellAboveFloor(e.Latency, e.Baseline)
+	if count == 0 || !waits {
 		return nil
 	}
-	names := v.busyThreads(v.leader)
-	if own := results.Where(names, func(name string) bool {
-		return !slices.ContainsFunc(v.followers(), func(n int) bool { return slices.Contains(v.busyThreads(n), name) })
-	}); len(own) > 0 {
-		names = own
+	suspects := suspectThreads(e.CPUs, leader, e.Path.Followers())
+	which := textIf(len(suspects) > 0, ": %s", strings.Join(suspects, " or "))
+	return only(found(ServerCPU, []int{leader}, "probably one saturated thread on the leader%s", which).withTopic(adviceOneThread).
+		because("node %d uses %.2f of its %.3g cores; threads that never sleep: %.0f", leader, e.CPUs.Used(leader), e.CPUs.Cores(leader), count))
+}
+
+// suspectThreads names the leader's busy threads. It prefers those that sleep on the followers, and so do not spin.
+func suspectThreads(cpus evidence.CPUs, leader int, followers []int) []string {
+	busy := cpus.BusyThreads(leader)
+	onlyOnLeader := results.Where(busy, func(name string) bool {
+		return !slices.ContainsFunc(followers, func(n int) bool { return slices.Contains(cpus.BusyThreads(n), name) })
+	})
+	if len(onlyOnLeader) > 0 {
+		return onlyOnLeader
 	}
-	f := found(ServerCPU, 0, []int{v.leader}, "probably one saturated thread on the leader")
-	if f.topic = adviceOneThread; len(names) > 0 {
-		f.Summary += ": " + strings.Join(names, " or ")
-	}
-	return []finding{f.because("node %d uses %.2f of its %.3g cores; threads that never sleep: %.0f", v.leader, v.cpu(v.leader), v.of(signals.Cores, v.leader).median(), count)}
+	return busy
 }

@@ -319,12 +319,13 @@ func checkBlind(t *testing.T, name string, r *record.Run) {
 	}
 }
 
-func TestOnlyTheViewReadsTheRecord(t *testing.T) {
-	files, _ := filepath.Glob("*.go")
-	for _, file := range files {
+func TestRulesDoNotSeeTheRecord(t *testing.T) {
+	rules, _ := filepath.Glob("*.go")
+	sources, _ := filepath.Glob("evidence/*.go")
+	for _, file := range slices.Concat(rules, sources) {
 		source, err := os.ReadFile(file)
 		forbidden := `record\.Run\b`
-		if file == "view.go" {
+		if filepath.Base(file) == "record.go" {
 			forbidden = `r\.Conditions(\.[^M]|[^. ])|\.(Script|Options|Verdict|Floor)\b|(LinkUse|DiskUse|BandwidthLimited)\b|(?m)^\t\S* *\*?record\.Run$`
 		}
 		if use := regexp.MustCompile(forbidden).Find(source); err != nil || use != nil && !strings.HasSuffix(file, "_test.go") {

@@ -1,197 +1,153 @@
 package diagnosis
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 )
 
-// largeIO is the most that a cloud disk counts as one operation. Below smallSync, bytes hardly matter.
-const largeIO, smallSync = 256 << 10, 32 << 10
-
-// busyWithSyncs is the share of the time in syncs from which a disk may be at a limit.
-const busyWithSyncs = 0.6
-
-// sync is a node's usual sync time within the focus, or 0 if unknown.
-func (v *view) sync(node int) float64 { return v.syncs[node] }
-
-func (v *view) measureSyncs() {
-	v.syncs = map[int]float64{}
-	for _, n := range v.nodes {
-		v.syncs[n] = v.usualSync(n)
-	}
+// refutesStep reports whether the median is too low for requests to wait for a step of that length.
+// Some leaders commit without their own disk, reads may be local, and servers overestimate round trips.
+func refutesStep(latency evidence.Latency, step float64) bool {
+	const leastShare = 0.7 // of the step. Empirical.
+	return latency.P50 > 0 && latency.P50 < leastShare*step
 }
 
-// usualSync is the median of each reading's mean, without stalls.
-func (v *view) usualSync(node int) float64 {
-	if !v.synced {
-		return 0
-	}
-	// A stall would raise the mean, and pass for a slow disk.
-	if around := (period{v.focus.from - v.interval, v.focus.to + v.interval}); v.fewScrapes() && v.longestIn(signals.SyncLongest, node, around) < stall {
-		return ratio(v.gain(signals.SyncTime, node, v.focus), v.gain(signals.Syncs, node, v.focus))
-	}
-	var all, steady []float64
-	for p, count := range v.of(signals.Syncs, node).steps {
-		time, longest := v.whole(signals.SyncTime, node).gain(p), v.whole(signals.SyncLongest, node).value(p.to)
-		switch {
-		case count <= 0:
-		case longest < max(stall, 3*time/count):
-			all, steady = append(all, time/count), append(steady, time/count)
-		case longest < time:
-			all = append(all, (time-longest)/(count-1))
-		}
-	}
-	// A reading with a stall may hold further ones, and one that is all stall looks steady.
-	return cmp.Or(min(cmp.Or(results.Quantile(steady, 0.5), results.Quantile(all, 0.5)), results.Quantile(all, 0.5)), v.idleSync[node])
-}
+// A median below queuedSyncShare of a saturated disk's sync shows that writes do not wait for that disk. Empirical.
+const queuedSyncShare = 0.5
 
-// baseSync is the sync time without the queueing at a disk's throughput limit, or 0 if unknown.
-func (v *view) baseSync(node int) float64 {
-	if v.diskFull(node) {
-		return v.of(signals.SyncShortest, node).last()
-	}
-	return v.sync(node)
-}
-
-func (v *view) diskBusy(node int) float64 { return v.of(signals.SyncTime, node).rate() }
-
-func (v *view) bytesPerSync(node int) float64 {
-	return ratio(cmp.Or(v.of(signals.DiskBytes, node).rate(), v.rate*v.writeShare*v.size), v.of(signals.Syncs, node).rate())
-}
-
-// diskFull reports whether syncs are slow because of their volume. Being busy does not show that:
-// group commit keeps any disk busy, and gives a slow one large batches.
-func (v *view) diskFull(node int) bool {
-	sync, shortest := v.sync(node), v.of(signals.SyncShortest, node).last()
-	switch {
-	case sync < slowStep || v.diskBusy(node) < busyWithSyncs:
-		return false
-	case shortest > 0:
-		return sync > 3*shortest && (v.bytesPerSync(node) >= smallSync || v.paced(node))
-	}
-	return v.bytesPerSync(node) >= largeIO
-}
-
-// paced reports whether syncs look limited by IOPS: they are even, and no node ever did many more.
-// Otherwise the disk has become slower.
-func (v *view) paced(node int) bool {
-	rate := v.of(signals.Syncs, node).usualRate()
-	for _, n := range v.voters {
-		for p, count := range v.whole(signals.Syncs, n).steps {
-			if count > 2*rate*p.length()+2 {
-				return false
-			}
-		}
-	}
-	return v.of(signals.SyncLongest, node).median() < 5*v.sync(node)
-}
-
-func diskThroughput(v *view) []finding {
-	nodes := results.Where(v.voters, v.diskFull)
+// diskThroughput finds disks at their limit of bytes or operations per second.
+func diskThroughput(e evidence.Evidence) []finding {
+	nodes := results.Where(e.Members.Voters, e.Disks.Saturated)
 	if len(nodes) == 0 {
 		return nil
 	}
-	n := v.culprit(nodes)
-	if v.reaches(nodes, max(v.queue(), v.sync(n))) == 0 || v.p50 > 0 && v.p50 < v.sync(n)/2 {
+	n := e.Path.Representative(nodes)
+	sync, fastest, rate, bytes := e.Disks.SyncTime(n), e.Disks.BaseSyncTime(n), e.Disks.SyncRate(n), e.Disks.BytesPerSync(n)
+	refuted := e.Latency.P50 > 0 && e.Latency.P50 < queuedSyncShare*sync
+	if refuted || e.Path.PassedOn(nodes, max(e.QueueTime(), sync)) == 0 {
 		return nil
 	}
-	syncs := v.of(signals.Syncs, n).rate()
-	f := found(DiskThroughput, 0, nodes, "the disk is saturated at %.0f syncs/s and %s/s on %s", syncs, size(syncs*v.bytesPerSync(n)), named(nodes)).
-		because("node %d: a sync of %s takes %s", n, size(v.bytesPerSync(n)), duration(v.sync(n)))
-	if v.baseSync(n) == 0 {
+	f := found(DiskThroughput, nodes, "the disk is saturated at %.0f syncs/s and %s/s on %s", rate, size(rate*bytes), named(nodes)).
+		because("node %d: a sync of %s takes %s", n, size(bytes), duration(sync))
+	if fastest == 0 { // only the size of the syncs suggests it
 		f.Summary = "probably " + f.Summary
-		return []finding{f}
+		return only(f)
 	}
-	if v.bytesPerSync(n) < smallSync {
-		f.Summary = fmt.Sprintf("the disk is at a limit of %.0f syncs/s, or has become slower, on %s", syncs, named(nodes))
+	if bytes < evidence.SmallSync {
+		f.Summary = fmt.Sprintf("the disk is at a limit of %.0f syncs/s, or has become slower, on %s", rate, named(nodes))
 	}
-	return []finding{f.because("its fastest sync took %s", duration(v.baseSync(n)))}
+	return only(f.because("its fastest sync took %s", duration(fastest)))
 }
 
-// slowDisks returns the voters whose syncs take at least so long, if writes wait for them.
-func (v *view) slowDisks(least float64) (f finding, ok bool) {
-	nodes := results.Where(v.voters, func(n int) bool { return v.baseSync(n) >= least && !v.starved(n) })
-	if len(nodes) == 0 || v.readOnly {
-		return f, false
+// slowDisks finds the voters whose syncs take at least so long, if writes wait for them.
+func slowDisks(e evidence.Evidence, least float64) (finding, bool) {
+	// A node that waits for a core times every sync as long.
+	nodes := results.Where(e.Members.Voters, func(n int) bool { return e.Disks.BaseSyncTime(n) >= least && !e.CPUs.Starved(n) })
+	if len(nodes) == 0 || e.Load.ReadOnly {
+		return finding{}, false
 	}
-	n, trip := v.culprit(nodes), v.quorumTrip(v.leader)
-	sync := v.baseSync(n)
-	if !v.serves(n) {
-		sync = v.quorum(v.ack) - trip
+	n, rtt := e.Path.Representative(nodes), e.Path.QuorumRTT()
+	wait := e.Disks.BaseSyncTime(n)
+	if !e.Path.Serves(n) { // writes wait only for the fastest quorum
+		wait = e.Path.CommitTime() - rtt
 	}
-	// Some leaders commit without their own disk.
-	if v.reaches(nodes, sync) == 0 || v.p50 > 0 && v.p50 < 0.7*sync {
-		return f, false
+	if e.Path.PassedOn(nodes, wait) == 0 || refutesStep(e.Latency, wait) {
+		return finding{}, false
 	}
-	f = found(DiskLatency, min(normalSyncs*sync, max(sync, v.p50-trip-v.clientTrip())), nodes, "syncs take %s on %s", duration(v.baseSync(n)), named(nodes)).
-		because("sync times: %s", byNode(v.nodes, v.sync))
+	// It explains the latency beyond the round trips, within the syncs that one write can wait for.
+	cost := min(evidence.NormalSyncs*wait, max(wait, e.Latency.P50-rtt-e.Path.ClientRTT()))
+	f := found(DiskLatency, nodes, "syncs take %s on %s", duration(e.Disks.BaseSyncTime(n)), named(nodes)).
+		because("sync times: %s", byNode(e.Members.Nodes, e.Disks.SyncTime)).withCost(cost)
 	// Only a faster sync of the same disk tells these two apart.
-	if v.diskBusy(n) >= busyWithSyncs && !v.of(signals.SyncShortest, n).known() {
+	if e.Disks.Utilization(n) >= evidence.BusyDisk && !e.Focus.Node(signals.SyncShortest, n).Known() {
 		f.Summary += ": the disk is slow, or at its IOPS limit"
 	}
 	return f, true
 }
 
 // slowSyncs finds a disk that raises the floor noticeably.
-func slowSyncs(v *view) []finding { return findingIf(v.slowDisks(v.step)) }
+func slowSyncs(e evidence.Evidence) []finding {
+	if f, ok := slowDisks(e, e.Baseline.CostlyStep); ok {
+		return only(f)
+	}
+	return nil
+}
 
 // busyDisk gives a queue to a slow disk that is never idle, or for which its own node's clients wait.
-// Group commit keeps any disk busy, so it comes last.
-func busyDisk(v *view) []finding {
-	f, ok := v.slowDisks(max(slowStep, v.quorumTrip(v.leader)))
-	return findingIf(f, ok && v.slow() && (v.diskBusy(v.culprit(f.Nodes)) >= saturated || slices.Contains(v.slowMembers, v.culprit(f.Nodes))))
+// Group commit keeps any disk busy, so this rule comes last.
+func busyDisk(e evidence.Evidence) []finding {
+	f, ok := slowDisks(e, max(evidence.SlowStep, e.Path.QuorumRTT()))
+	if !ok || !e.Slow() {
+		return nil
+	}
+	n := e.Path.Representative(f.Nodes)
+	if e.Disks.Utilization(n) < evidence.Saturation && !slices.Contains(e.Path.SlowMembers, n) {
+		return nil
+	}
+	return only(f)
 }
 
 // unbatchedSyncs finds servers without group commit, which even a fast disk limits to one write per sync.
-func unbatchedSyncs(v *view) []finding {
-	writes := v.rate * v.writeShare
-	nodes := results.Where(v.voters, func(n int) bool { return v.diskBusy(n) >= 0.7 && writes < 1.5*v.of(signals.Syncs, n).rate() })
-	if !v.slow() || v.readOnly || !v.needs(nodes) {
+func unbatchedSyncs(e evidence.Evidence) []finding {
+	// The disk must be in syncs for busyShare of the time, with fewer than smallBatch writes in each. Empirical.
+	const busyShare, smallBatch = 0.7, 1.5
+
+	writes := e.Load.WriteRate()
+	nodes := results.Where(e.Members.Voters, func(n int) bool {
+		return e.Disks.Utilization(n) >= busyShare && writes < smallBatch*e.Disks.SyncRate(n)
+	})
+	if !e.Slow() || e.Load.ReadOnly || !e.DependsOn(nodes) {
 		return nil
 	}
-	n := v.culprit(nodes)
-	f := found(DiskLatency, 0, nodes, "writes are not batched: %.0f syncs/s for %.0f writes/s on %s, and syncs take %s", v.of(signals.Syncs, n).rate(), writes, named(nodes), duration(v.sync(n)))
-	if v.sync(n) < noticeable && !v.existing { // a faster disk would gain little
+	n := e.Path.Representative(nodes)
+	sync := e.Disks.SyncTime(n)
+	f := found(DiskLatency, nodes, "writes are not batched: %.0f syncs/s for %.0f writes/s on %s, and syncs take %s", e.Disks.SyncRate(n), writes, named(nodes), duration(sync)).
+		because("syncs fill %s of the time on node %d", percent(e.Disks.Utilization(n)), n)
+	if sync < evidence.Noticeable && !e.Setup.Existing { // a faster disk would gain little
 		f.topic = adviceGroupCommit
 	}
-	return []finding{f.because("syncs fill %s of the time on node %d", percent(min(1, v.diskBusy(n))), n)}
+	return only(f)
 }
 
-// commitTime is the mean time of the state machine's own syncs.
-func (v *view) commitTime(node int) float64 {
-	return v.timePer(signals.StateTime, signals.StateSyncs, node)
-}
-
-// slowDatabase finds a slow disk under the state machine, beside a log that is fast.
-func slowDatabase(v *view) []finding {
-	const slowCommit = 0.025 // the p99 that etcd's FAQ allows
-	nodes := results.Where(v.nodes, func(n int) bool {
-		return v.commitTime(n) >= max(slowCommit, normalSyncs*v.sync(n)) && v.of(signals.StateTime, n).usualRate() >= 0.15 && !v.shortOfCPU(n) &&
-			!slices.ContainsFunc(v.stalls, func(s interruption) bool { return s.node == n && s.mechanism == longSync && s.lasted >= stall })
+// slowDatabase finds a slow disk under the state machine, while the log's disk is fast.
+func slowDatabase(e evidence.Evidence) []finding {
+	const (
+		slowCommit    = 0.025 // the p99 that etcd's FAQ allows
+		blockingShare = 0.15  // of the time, for which commits must keep applies waiting. Empirical.
+	)
+	nodes := results.Where(e.Members.Nodes, func(n int) bool {
+		slow := e.Disks.DatabaseCommitTime(n) >= max(slowCommit, evidence.NormalSyncs*e.Disks.SyncTime(n))
+		blocking := e.Focus.Node(signals.StateTime, n).MedianRate() >= blockingShare
+		// Commits are also slow as an effect of these.
+		logStalls := len(e.Interruptions.On(n).OfKind(evidence.LongSync).Lasting(evidence.Stall)) > 0
+		return slow && blocking && !logStalls && !e.CPUs.Denied(n)
 	})
-	if !v.needs(nodes) {
+	if !e.DependsOn(nodes) {
 		return nil
 	}
-	n := v.culprit(nodes)
-	f := found(DiskLatency, 0, nodes, "commits of the database take %s on %s", duration(v.commitTime(n)), named(nodes)).
-		because("they block applies for %s of the time, although the log's syncs take %s", percent(v.of(signals.StateTime, n).rate()), duration(v.sync(n)))
-	return []finding{f.about(adviceDatabase)}
+	n := e.Path.Representative(nodes)
+	return only(found(DiskLatency, nodes, "commits of the database take %s on %s", duration(e.Disks.DatabaseCommitTime(n)), named(nodes)).
+		because("they block applies for %s of the time, although the log's syncs take %s", percent(e.Focus.Node(signals.StateTime, n).Rate()), duration(e.Disks.SyncTime(n))).
+		withTopic(adviceDatabase))
 }
 
-// busyDevice uses the kernel's counters where the server times no syncs.
-func busyDevice(v *view) []finding {
-	wait := func(n int) float64 { return v.timePer(signals.DeviceWriteTime, signals.DeviceWrites, n) }
-	nodes := results.Where(v.voters, func(n int) bool {
-		return !v.of(signals.Syncs, n).known() && v.of(signals.DeviceBusyTime, n).rate() >= saturated && wait(n) >= max(slowStep, 3*v.sync(n))
+// busyDevice uses the kernel's counters of the block device, where the server times no syncs.
+func busyDevice(e evidence.Evidence) []finding {
+	rate := func(name string, n int) float64 { return e.Focus.Node(name, n).Rate() }
+	writeTime := func(n int) float64 { return e.Focus.MeanTime(signals.DeviceWriteTime, signals.DeviceWrites, n) }
+	nodes := results.Where(e.Members.Voters, func(n int) bool {
+		// Without timed syncs, the sync time is that of the idle disk before the run.
+		queues := writeTime(n) >= max(evidence.SlowStep, evidence.OutlierFactor*e.Disks.SyncTime(n))
+		return !e.Focus.Node(signals.Syncs, n).Known() && rate(signals.DeviceBusyTime, n) >= evidence.Saturation && queues
 	})
-	if !v.needs(nodes) {
+	if !e.DependsOn(nodes) {
 		return nil
 	}
-	n := v.culprit(nodes)
-	return []finding{found(DiskThroughput, 0, nodes, "the disk is saturated at %.0f writes/s and %s/s on %s", v.of(signals.DeviceWrites, n).rate(), size(v.of(signals.DeviceBytes, n).rate()), named(nodes)).
-		because("node %d: a write to the device takes %s; other processes' writes are included", n, duration(wait(n)))}
+	n := e.Path.Representative(nodes)
+	return only(found(DiskThroughput, nodes, "the disk is saturated at %.0f writes/s and %s/s on %s", rate(signals.DeviceWrites, n), size(rate(signals.DeviceBytes, n)), named(nodes)).
+		because("node %d: a write to the device takes %s; other processes' writes are included", n, duration(writeTime(n))))
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results/check"
 	"raftrig/internal/results/signals"
 	"raftrig/record"
@@ -25,7 +26,7 @@ type removal struct {
 }
 
 // dropping removes the readings of some signals within a period.
-func dropping(name string, p period, selects func(record.Signal) bool) removal {
+func dropping(name string, p evidence.Period, selects func(record.Signal) bool) removal {
 	return removal{fmt.Sprint(name, " ", p), func(r *record.Run) {
 		if r.Observed == nil {
 			return
@@ -36,7 +37,7 @@ func dropping(name string, p period, selects func(record.Signal) bool) removal {
 			if all := s; selects(s) {
 				s.AtS, s.Values = nil, nil
 				for i, at := range all.AtS {
-					if at < p.from || at > p.to {
+					if at < p.From || at > p.To {
 						s.AtS, s.Values = append(s.AtS, at), append(s.Values, all.Values[i])
 					}
 				}
@@ -68,9 +69,9 @@ func removals(r *record.Run, random *rand.Rand) []removal {
 	}
 	add := func(name string, selects func(record.Signal) bool) {
 		// A shorter span is a missed reading, which is tolerated.
-		const shortest = missedReading + 0.6
+		const shortest = evidence.ToleratedGap + 0.6
 		from := random.Float64()*max(0, r.MeasuredS-shortest+0.2) - 0.1
-		all = append(all, dropping(name, period{-9, r.MeasuredS + 9}, selects), dropping(name, period{from, from + shortest + 3*random.ExpFloat64()}, selects))
+		all = append(all, dropping(name, evidence.Period{From: -9, To: r.MeasuredS + 9}, selects), dropping(name, evidence.Period{From: from, To: from + shortest + 3*random.ExpFloat64()}, selects))
 	}
 	add("everything", func(record.Signal) bool { return true })
 	for _, names := range sourceSignals {
@@ -169,7 +170,7 @@ func TestLessEvidenceIsNeverMoreFavorable(t *testing.T) {
 }
 
 func TestNoRequirementPassesOnAnEmptyRecord(t *testing.T) {
-	for i, o := range viewOf(new(record.Run)).outcomes(working, observed) {
+	for i, o := range outcomes(evidence.Read(new(record.Run)).Derive(), working, observed) {
 		if o.Result != check.NotChecked || o.text == "" {
 			t.Errorf("requirement %d: %v, %q", i, o.Result, o.text)
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/text/listing"
@@ -15,7 +16,7 @@ import (
 // a reading from before the window and one from after it, unless it was new.
 
 const (
-	// fewRepeats of a delivery, and fewErrors of the API, occur in healthy applications.
+	// fewRepeats of a delivery, and fewErrors of the API, occur in healthy applications. Empirical.
 	fewRepeats, fewErrors = 10, 10
 	// failingShare of the API's requests is above the half that fails if each creation follows a lookup.
 	failingShare = 0.6
@@ -28,66 +29,62 @@ const (
 // partRule blames the parts for whose signal describe returns a text.
 type partRule struct {
 	signal, cause, topic string
-	describe             func(*view, part) string
+	describe             func(evidence.Evidence, evidence.Part) string
 }
 
 var partRules = []partRule{
-	{signals.Disabled, NodeDown, adviceDisabled, func(_ *view, p part) string {
-		return textIf(p.last() > 0, "%s is disabled, although the server answers", p.of)
+	{signals.Disabled, NodeDown, adviceDisabled, func(_ evidence.Evidence, server evidence.Part) string {
+		return textIf(server.Last() > 0, "%s is disabled, although the server answers", server.Name)
 	}},
-	{signals.Backlog, ConsumerStalled, ConsumerStalled, func(v *view, p part) string {
-		if c := v.consumer(p.of); c.stopped() && always(c.readers) && !c.atLimit {
-			return fmt.Sprintf("%s has readers, but %s", p.of, c.progress())
-		}
-		return ""
+	// reachedClientLimits reports a consumer that is stuck at its limit.
+	{signals.Backlog, ConsumerStalled, ConsumerStalled, func(e evidence.Evidence, p evidence.Part) string {
+		c := e.Parts.Consumer(p.Name)
+		return textIf(c.Stuck() && c.HasReaders && !c.AtLimit, "%s has readers, but %s", p.Name, progressText(c))
 	}},
-	{signals.Backlog, ConsumerStalled, adviceRepeats, func(v *view, p part) string {
-		if c := v.consumer(p.of); c.repeats >= max(fewRepeats, c.advance) && !(c.atLimit && c.stopped()) {
-			return fmt.Sprintf("%s mostly repeats deliveries: %s of %s", p.of, grouped(c.repeats), grouped(c.repeats+c.advance))
-		}
-		return ""
+	{signals.Backlog, ConsumerStalled, adviceRepeats, func(e evidence.Evidence, p evidence.Part) string {
+		c := e.Parts.Consumer(p.Name)
+		repeats := c.Repeated >= max(fewRepeats, c.Delivered) && !(c.AtLimit && c.Stuck())
+		return textIf(repeats, "%s mostly repeats deliveries: %s of %s", p.Name, grouped(c.Repeated), grouped(c.Repeated+c.Delivered))
 	}},
-	{signals.GroupsAffected, NodeDown, adviceOffline, func(v *view, p part) string {
-		return textIf(p.last() > 0 && !v.gone(p.node), "%s is offline for %s", p.of, counted(p.last(), "Raft group"))
+	// downNodes reports a server that is a member of the watched group.
+	{signals.GroupsAffected, NodeDown, adviceOffline, func(e evidence.Evidence, server evidence.Part) string {
+		return textIf(server.Last() > 0 && !e.Members.Gone(server.Node), "%s is offline for %s", server.Name, counted(server.Last(), "Raft group"))
 	}},
-	{signals.SourceLost, LaggingReplica, adviceSource, func(_ *view, p part) string {
-		return textIf(always(p.series), "%s has no contact with its origin", p.of)
+	{signals.SourceLost, LaggingReplica, adviceSource, func(_ evidence.Evidence, mirror evidence.Part) string {
+		return textIf(mirror.AlwaysSet(), "%s has no contact with its origin", mirror.Name)
 	}},
 	// An entry holds one write or more, so the replica is at least a second behind.
-	{signals.ReplicaLag, LaggingReplica, LaggingReplica, func(v *view, p part) string {
-		behind := len(p.at) > 1 && p.least() >= max(fewEntries, v.partLike(p, signals.ReplicaWrites).rate())
-		return textIf(behind, "%s is %s entries behind", p.of, grouped(p.last()))
+	{signals.ReplicaLag, LaggingReplica, LaggingReplica, func(e evidence.Evidence, lag evidence.Part) string {
+		behind := lag.Len() > 1 && lag.Min() >= max(evidence.FewEntries, e.Parts.Of(lag, signals.ReplicaWrites).Rate())
+		return textIf(behind, "%s is %s entries behind", lag.Name, grouped(lag.Last()))
 	}},
-	{signals.SlowConsumers, SlowClients, SlowClients, func(_ *view, p part) string {
-		return textIf(p.increase() > 0, "%s counted %s, whose messages may be lost", p.of, counted(p.increase(), "slow consumer"))
+	{signals.SlowConsumers, SlowClients, SlowClients, func(_ evidence.Evidence, server evidence.Part) string {
+		return textIf(server.Increase() > 0, "%s counted %s, whose messages may be lost", server.Name, counted(server.Increase(), "slow consumer"))
 	}},
-	{signals.APIQueue, APIFailing, adviceAPIQueue, func(_ *view, p part) string {
-		return textIf(p.peak() >= longAPIQueue, "%s API requests were waiting on %s", grouped(p.peak()), p.of)
+	{signals.APIQueue, APIFailing, adviceAPIQueue, func(_ evidence.Evidence, queue evidence.Part) string {
+		return textIf(queue.Max() >= longAPIQueue, "%s API requests were waiting on %s", grouped(queue.Max()), queue.Name)
 	}},
 }
 
-func textIf(holds bool, format string, args ...any) string {
-	if !holds {
-		return ""
-	}
-	return fmt.Sprintf(format, args...)
-}
-
-func (v *view) troubledParts() (all []finding) {
+// troubledParts has a finding for each of partRules that blames a part.
+func troubledParts(e evidence.Evidence) (all []finding) {
 	for _, r := range partRules {
-		blamed := results.Where(v.parts[r.signal], func(p part) bool { return r.describe(v, p) != "" })
-		if len(blamed) > 0 {
-			f := found(r.cause, 0, nil, "%s", r.describe(v, blamed[0])).fix("%s", v.advice(r.topic))
-			if r.topic == adviceOffline {
-				f = v.withSilence(f)
-			}
-			all = append(all, likewise(f, partNames(blamed)))
+		blamed := results.Where(e.Parts.All(r.signal), func(p evidence.Part) bool { return r.describe(e, p) != "" })
+		if len(blamed) == 0 {
+			continue
 		}
+		f := found(r.cause, nil, "%s", r.describe(e, blamed[0])).withTopic(r.topic)
+		if r.topic == adviceOffline {
+			f = withSilentAddresses(f, e.Parts)
+		}
+		all = append(all, likewise(f, partNames(blamed)))
 	}
 	return all
 }
 
-func partNames(parts []part) []string { return results.Map(parts, func(p part) string { return p.of }) }
+func partNames(parts []evidence.Part) []string {
+	return results.Map(parts, func(p evidence.Part) string { return p.Name })
+}
 
 // likewise adds the other parts to a finding about the first. A survey reports only so many.
 func likewise(f finding, names []string) finding {
@@ -98,151 +95,113 @@ func likewise(f finding, names []string) finding {
 	return f.because("likewise %s%s", strings.Join(names[1:shown], ", "), textIf(len(names) > shown, " and at least %d more", len(names)-shown))
 }
 
-// lacksMajority is false if a group's replicas are unknown.
-func (v *view) lacksMajority(group part) bool {
-	replicas := v.partLike(group, signals.GroupReplicas).last()
-	return replicas > 0 && 2*v.partLike(group, signals.GroupOnline).last() <= replicas
+// raftGroup is what a survey reports of one group.
+type raftGroup struct {
+	name              string
+	hasLeader, online evidence.Series
+	// replicas is 0 for a group that does not answer, also while it is elected or deleted.
+	replicas float64
 }
 
-// deadGroups leaves out a group that may merely have been in an election.
-func (v *view) deadGroups() []finding {
-	offline := partNames(results.Where(v.parts[signals.GroupsAffected], func(p part) bool { return p.last() > 0 }))
-	dead := results.Where(v.parts[signals.GroupHasLeader], func(p part) bool {
-		// A listing has no replicas for a group that does not answer, also while it is elected or deleted.
-		online, replicas := v.partLike(p, signals.GroupOnline), v.partLike(p, signals.GroupReplicas).last()
-		wasDead := p.peak() == 0 || 2*online.least() <= replicas && (replicas > 0 || len(offline) > 0)
-		return v.lacksMajority(p) || len(p.at) > 1 && p.last() == 0 && wasDead
+func (g raftGroup) isMajority(online float64) bool { return 2*online > g.replicas }
+
+// lacksMajority is false if the group's replicas are unknown.
+func (g raftGroup) lacksMajority() bool { return g.replicas > 0 && !g.isMajority(g.online.Last()) }
+
+// dead leaves out a group that may merely have been in an election. One whose replicas are unknown
+// counts only if it had no leader in both readings, or if some server is offline.
+func (g raftGroup) dead(serverOffline bool) bool {
+	lostMajority := !g.isMajority(g.online.Min()) && (g.replicas > 0 || serverOffline)
+	endsLeaderless := g.hasLeader.Len() > 1 && g.hasLeader.Last() == 0
+	return g.lacksMajority() || endsLeaderless && (g.hasLeader.AlwaysZero() || lostMajority)
+}
+
+// deadGroups finds the groups that have no leader or no quorum.
+func deadGroups(e evidence.Evidence) []finding {
+	parts := e.Parts
+	offline := partNames(results.Where(parts.All(signals.GroupsAffected), func(server evidence.Part) bool { return server.Last() > 0 }))
+	groups := results.Map(parts.All(signals.GroupHasLeader), func(p evidence.Part) raftGroup {
+		return raftGroup{p.Name, p.Series, parts.Of(p, signals.GroupOnline), parts.Of(p, signals.GroupReplicas).Last()}
 	})
+	dead := results.Where(groups, func(g raftGroup) bool { return g.dead(len(offline) > 0) })
 	if len(dead) == 0 {
 		return nil
 	}
-	// A stream comes before its consumers.
-	slices.SortStableFunc(dead, func(a, b part) int {
-		return strings.Count(a.of, signals.LimitOf) - strings.Count(b.of, signals.LimitOf)
+	// A stream comes before its consumers, whose names include its own.
+	slices.SortStableFunc(dead, func(a, b raftGroup) int {
+		return strings.Count(a.name, signals.LimitOf) - strings.Count(b.name, signals.LimitOf)
 	})
 	first := dead[0]
-	f := found(NoQuorum, 0, nil, "%s has no leader", first.of).fix("%s", v.advice(adviceLeaderless))
-	if v.lacksMajority(first) {
-		f = found(NoQuorum, 0, nil, "%s has no quorum, with %.0f of %s online", first.of,
-			v.partLike(first, signals.GroupOnline).last(), counted(v.partLike(first, signals.GroupReplicas).last(), "replica")).fix("%s", v.advice(NoQuorum))
+	f := found(NoQuorum, nil, "%s has no leader", first.name).withTopic(adviceLeaderless)
+	if first.lacksMajority() {
+		f = found(NoQuorum, nil, "%s has no quorum, with %.0f of %s online", first.name, first.online.Last(), counted(first.replicas, "replica"))
 	}
 	if len(offline) > 0 {
 		f.Summary += "; offline: " + strings.Join(offline[:min(len(offline), shownParts)], ", ")
 	}
 	if len(dead) > 1 {
-		others := strings.Join(partNames(dead[1:min(len(dead), shownParts)]), ", ")
-		f = f.because("%s are unavailable, also %s", cmp.Or(v.countsOf(signals.Leaderless), "others"), others)
+		others := results.Map(dead[1:min(len(dead), shownParts)], func(g raftGroup) string { return g.name })
+		f = f.because("%s are unavailable, also %s", cmp.Or(countsText(parts, signals.Leaderless), "others"), strings.Join(others, ", "))
 	}
-	return []finding{v.withSilence(f)}
+	return only(withSilentAddresses(f, parts))
 }
 
-// consumer is what one did during the window.
-type consumer struct {
-	backlog, readers series
-	// advance is in messages of its stream, so a filter makes it too high and repeats too low.
-	advance, repeats float64
-	paused, atLimit  bool
-}
-
-func (v *view) consumer(of string) consumer {
-	read := func(name string) series { return v.partLike(part{of: of}, name) }
-	c := consumer{backlog: read(signals.Backlog), readers: read(signals.Readers), advance: read(signals.Position).increase(), paused: read(signals.DeliveryPaused).peak() > 0}
-	c.repeats = max(0, read(signals.Deliveries).increase()-c.advance)
-	c.atLimit = slices.ContainsFunc(v.parts[signals.DeliveryLimit], func(p part) bool {
-		return strings.HasSuffix(p.of, signals.LimitOf+of) && always(v.partLike(p, signals.LimitReached))
-	})
-	return c
-}
-
-// waits reports whether messages waited for the whole window, and none of them was delivered.
-func (c consumer) waits() bool   { return always(c.backlog) && c.advance == 0 }
-func (c consumer) stopped() bool { return c.waits() && !c.paused }
-
-// fallsBehind reports whether it delivered less than half of what arrived.
-func (c consumer) fallsBehind() bool {
-	return c.advance > 0 && always(c.backlog) && c.backlog.increase() > max(fewEntries, c.advance)
-}
-
-func (c consumer) progress() string {
-	if !c.backlog.known() {
+func progressText(c evidence.Consumer) string {
+	if !c.Backlog.Known() {
 		return ""
 	}
 	delivered := "no new message"
-	if c.advance > 0 {
-		delivered = "at most " + counted(c.advance, "new message")
+	if c.Delivered > 0 {
+		delivered = "at most " + counted(c.Delivered, "new message")
 	}
-	return fmt.Sprintf("it delivered %s, while those that wait went from %s to %s", delivered, grouped(c.backlog.values[0]), grouped(c.backlog.last()))
+	return fmt.Sprintf("it delivered %s, while those that wait went from %s to %s", delivered, grouped(c.Backlog.First()), grouped(c.Backlog.Last()))
 }
 
-func (v *view) increaseOfAll(name string) (sum float64) {
-	for _, p := range v.parts[name] {
-		sum += p.increase()
-	}
-	return sum
+func apiErrorsText(parts evidence.Parts) string {
+	return fmt.Sprintf("%s of %s API requests failed", grouped(parts.Increase(signals.APIErrors)), grouped(parts.Increase(signals.APIRequests)))
 }
 
-func (v *view) apiErrors() string {
-	return fmt.Sprintf("%s of %s API requests failed", grouped(v.increaseOfAll(signals.APIErrors)), grouped(v.increaseOfAll(signals.APIRequests)))
-}
-
-func (v *view) failingAPI() []finding {
-	if v.increaseOfAll(signals.APIErrors) < max(fewErrors, failingShare*v.increaseOfAll(signals.APIRequests)) {
+// failingAPI finds a management API that fails most requests.
+func failingAPI(e evidence.Evidence) []finding {
+	if e.Parts.Increase(signals.APIErrors) < max(fewErrors, failingShare*e.Parts.Increase(signals.APIRequests)) {
 		return nil
 	}
-	return []finding{found(APIFailing, 0, nil, "%s", v.apiErrors()).fix("%s", v.advice(APIFailing))}
+	return only(found(APIFailing, nil, "%s", apiErrorsText(e.Parts)))
 }
 
-func (v *view) surveyed() bool { return len(v.parts[signals.PartsRead]) > 0 }
+// remarkableConsumers are in a state that is worth a note, but may be intended.
+var remarkableConsumers = []struct {
+	text  string
+	holds func(evidence.Consumer) bool
+}{
+	{"messages wait for paused", func(c evidence.Consumer) bool { return c.Waiting() && c.Paused }},
+	{"nobody reads", func(c evidence.Consumer) bool { return c.Stuck() && !c.HasReaders && !c.AtLimit }},
+	{"the backlog grows for", func(c evidence.Consumer) bool { return c.FallsBehind() && !c.AtLimit }},
+}
 
-// covered says how many parts were read, and what is remarkable but may be intended.
-func (v *view) covered() string {
-	if !v.surveyed() {
+// surveyText says how many parts were read, and what is remarkable but may be intended.
+func surveyText(parts evidence.Parts) string {
+	if !parts.Surveyed() {
 		return ""
 	}
-	notes := []string{cmp.Or(v.countsOf(signals.PartsRead), "nothing")}
-	if unread := v.countsOf(signals.PartsUnread); unread != "" {
-		notes[0] += ", but not " + unread
-	}
-	for _, state := range []struct {
-		text  string
-		holds func(consumer) bool
-	}{
-		{"messages wait for paused", func(c consumer) bool { return c.waits() && c.paused }},
-		{"nobody reads", func(c consumer) bool { return c.stopped() && !always(c.readers) && !c.atLimit }},
-		{"the backlog grows for", func(c consumer) bool { return c.fallsBehind() && !c.atLimit }},
-	} {
-		if all := results.Where(v.parts[signals.Backlog], func(p part) bool { return state.holds(v.consumer(p.of)) }); len(all) > 0 {
-			most := slices.MaxFunc(all, func(a, b part) int { return cmp.Compare(a.last(), b.last()) })
-			notes = append(notes, fmt.Sprintf("%s %s (%s waiting)%s", state.text, most.of, grouped(most.last()), textIf(len(all) > 1, " and at least %d more", len(all)-1)))
+	unread := countsText(parts, signals.PartsUnread)
+	notes := []string{cmp.Or(countsText(parts, signals.PartsRead), "nothing") + textIf(unread != "", ", but not %s", unread)}
+	for _, state := range remarkableConsumers {
+		backlogs := results.Where(parts.All(signals.Backlog), func(p evidence.Part) bool { return state.holds(parts.Consumer(p.Name)) })
+		if len(backlogs) == 0 {
+			continue
 		}
+		longest := slices.MaxFunc(backlogs, func(a, b evidence.Part) int { return cmp.Compare(a.Last(), b.Last()) })
+		more := textIf(len(backlogs) > 1, " and at least %d more", len(backlogs)-1)
+		notes = append(notes, fmt.Sprintf("%s %s (%s waiting)%s", state.text, longest.Name, grouped(longest.Last()), more))
 	}
-	stale, failed := v.increaseOfAll(signals.StaleConnections), v.increaseOfAll(signals.APIErrors)
+	stale, failed := parts.Increase(signals.StaleConnections), parts.Increase(signals.APIErrors)
 	return joinPresent(append(notes, textIf(stale > 0, "%s", counted(stale, "stale connection")), textIf(failed > 0, "%s", counted(failed, "API error")))...)
 }
 
-// countsOf lists a signal that counts each kind of part, the most numerous first.
-func (v *view) countsOf(name string) string {
-	kinds := results.Where(v.parts[name], func(p part) bool { return p.last() > 0 })
-	slices.SortStableFunc(kinds, func(a, b part) int { return cmp.Compare(b.last(), a.last()) })
-	return listing.And(results.Map(kinds, func(p part) string { return counted(p.last(), p.of) }))
-}
-
-func counted(n float64, noun string) string { return grouped(n) + " " + noun + textIf(n != 1, "s") }
-
-// allPartsWork requires that a watch of streams has read them all, and seen a leader of each.
-func allPartsWork(v *view) outcome {
-	if !v.surveyed() {
-		return passedIf(v.loaded || len(v.nodes) > 0 && v.setting("stream") == "", "the other streams")
-	}
-	for _, p := range v.parts[signals.PartsUnread] {
-		if p.peak() > 0 {
-			return outcome{text: "every " + p.of}
-		}
-	}
-	for _, p := range v.parts[signals.GroupHasLeader] {
-		if len(p.at) > 1 && p.least() == 0 {
-			return outcome{text: "why " + p.of + " had no leader for a time"}
-		}
-	}
-	return passedIf(true, "")
+// countsText lists a signal that counts each kind of part, the most numerous first.
+func countsText(parts evidence.Parts, signal string) string {
+	kinds := results.Where(parts.All(signal), func(p evidence.Part) bool { return p.Last() > 0 })
+	slices.SortStableFunc(kinds, func(a, b evidence.Part) int { return cmp.Compare(b.Last(), a.Last()) })
+	return listing.And(results.Map(kinds, func(p evidence.Part) string { return counted(p.Last(), p.Name) }))
 }

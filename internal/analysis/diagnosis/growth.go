@@ -6,14 +6,19 @@ import (
 	"math"
 	"slices"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 )
 
+// This file says what else changed when latency rose, within one window or between two rates. It names no cause.
+
 const (
 	// shortestTrend is the window in which each third has two seconds.
 	shortestTrend = 6
-	// notable is the factor from which a quantity has changed.
+	// Latency has grown if it rose by this factor and this time. Empirical.
+	growthFactor, growthTime = 1.5, 0.001
+	// notable is the factor from which a quantity has changed. Empirical.
 	notable = 1.3
 	// maxChanges are reported for a knee, besides a stage of the median and one of the tail.
 	maxChanges = 4
@@ -35,46 +40,49 @@ func (c Change) String() string {
 	return fmt.Sprintf("%s from %s to %s", c.Name, format(c.From), format(c.To))
 }
 
-func roundCount(x float64) string {
-	if x < 10 {
-		return fmt.Sprintf("%.2g", x)
-	}
-	return fmt.Sprintf("%.0f", x)
+func firstThird(window float64) evidence.Period { return evidence.Period{To: window / 3} }
+func lastThird(window float64) evidence.Period {
+	return evidence.Period{From: 2 * window / 3, To: window}
 }
 
-func coreCount(x float64) string { return fmt.Sprintf("%.2f cores", x) }
-func fineShare(x float64) string { return roundCount(100*x) + "%" }
-
-// grew compares the window's first third with its last, or its slow part, if latency rose by half between them.
-func (v *view) grew() []string {
-	first, last := *v, *v
-	first.focus, last.focus = period{0, v.window / 3}, period{2 * v.window / 3, v.window}
-	if v.focus.from >= v.window/3 {
-		last.focus = v.focus
+// grew compares the window's first third with its last, or with a later slow part, if latency rose between them.
+func grew(e evidence.Evidence) []string {
+	window := e.Signals.Duration()
+	early, late := firstThird(window), lastThird(window)
+	if e.Focus.From >= early.To {
+		late = e.Focus.Period
 	}
-	latency := Change{Name: "latency", From: first.usualLatency(), To: last.usualLatency(), Unit: inSeconds}
-	if latency.From == 0 || v.window < shortestTrend || latency.To < 1.5*latency.From+0.001 {
+	latency := Change{Name: "latency", From: usualLatencyIn(e, early), To: usualLatencyIn(e, late), Unit: inSeconds}
+	if latency.From == 0 || window < shortestTrend || latency.To < growthFactor*latency.From+growthTime {
 		return nil
 	}
-	changes := compare(quantities, []*view{&first}, []*view{&last}, 1)
+	changes := compare(quantities, []sample{sampleOf(e, early)}, []sample{sampleOf(e, late)}, 1)
 	if changes == nil {
 		return []string{latency.String(), "nothing else that was observed"}
 	}
 	return results.Map(slices.Insert(changes, 0, latency), Change.String)
 }
 
+// usualLatencyIn is a run's median within a period, or in a watch the leader's mean.
+func usualLatencyIn(e evidence.Evidence, p evidence.Period) float64 {
+	if e.Load.Watch {
+		return e.At(p, e.Leader).Focus.MeanTime(signals.WriteTime, signals.Writes, e.Leader)
+	}
+	return e.Latency.Seconds.ServedIn(p).TypicalP50()
+}
+
 // changed compares the runs at two rates. It returns the quantities that changed most beyond
 // what the throughput explains, and then the stages that gained the most time.
-func changed(before, after []*view) []Change {
-	throughput := func(runs []*view) float64 {
-		return results.Median(results.Map(runs, func(v *view) float64 { return v.rate }))
+func changed(before, after []sample) []Change {
+	throughput := func(runs []sample) float64 {
+		return results.Median(results.Map(runs, func(s sample) float64 { return s.throughput }))
 	}
 	table := results.Where(quantities, func(q quantity) bool { return q.is&accumulates == 0 })
 	changes := compare(table, before, after, max(1, ratio(throughput(after), throughput(before))))
 	slices.SortStableFunc(changes, func(a, b Change) int { return cmp.Compare(b.factor, a.factor) })
 	changes = changes[:min(len(changes), maxChanges)]
-	for _, figure := range []string{"p50", "p99"} {
-		if grown := compare(stagesOf(figure), before, after, 1); grown != nil {
+	for _, stages := range [][]quantity{medianStages, tailStages} {
+		if grown := compare(stages, before, after, 1); grown != nil {
 			changes = append(changes, slices.MaxFunc(grown, func(a, b Change) int { return cmp.Compare(a.To-a.From, b.To-b.From) }))
 		}
 	}
@@ -82,11 +90,12 @@ func changed(before, after []*view) []Change {
 }
 
 // compare returns the first quantity of each topic that changed while the load grew by a factor.
-func compare(table []quantity, before, after []*view, load float64) (changes []Change) {
-	told := map[string]bool{}
+func compare(table []quantity, before, after []sample, load float64) (changes []Change) {
+	reported := map[string]bool{}
 	for _, q := range table {
-		if c, ok := q.change(before, after, load); ok && !told[q.topic] {
-			changes, told[q.topic] = append(changes, c), q.topic != ""
+		if c, ok := q.change(before, after, load); ok && !reported[q.topic] {
+			changes = append(changes, c)
+			reported[q.topic] = q.topic != ""
 		}
 	}
 	return changes
@@ -94,8 +103,8 @@ func compare(table []quantity, before, after []*view, load float64) (changes []C
 
 // change compares medians, but requires a difference from every earlier run, so that the scatter
 // between repeats does not count.
-func (q quantity) change(before, after []*view, load float64) (Change, bool) {
-	values := func(runs []*view) []float64 { return slices.DeleteFunc(results.Map(runs, q.of), math.IsNaN) }
+func (q quantity) change(before, after []sample, load float64) (Change, bool) {
+	values := func(runs []sample) []float64 { return slices.DeleteFunc(results.Map(runs, q.of), math.IsNaN) }
 	was, now := values(before), values(after)
 	if len(was) == 0 || len(now) == 0 {
 		return Change{}, false
@@ -112,8 +121,8 @@ func (q quantity) change(before, after []*view, load float64) (Change, bool) {
 		c.factor = max(c.factor, slices.Min(was)/(notable*c.To+q.least))
 	}
 	// The rate explains that a resource fills up, but not the latency that follows.
-	if q.is&capacity != 0 && c.To >= saturated && c.To > slices.Max(was)+q.least {
-		c.factor = max(c.factor, 1+(1.01-min(1, c.From))/(1.01-min(1, c.To)))
+	if q.is&capacity != 0 && c.To >= evidence.Saturation && c.To > slices.Max(was)+q.least {
+		c.factor = max(c.factor, 1+queueGrowth(c.From, c.To))
 	}
 	if q.unit == asShare { // see percent
 		c.From, c.To = min(1, c.From), min(1, c.To)
@@ -121,18 +130,10 @@ func (q quantity) change(before, after []*view, load float64) (Change, bool) {
 	return c, c.factor > 1
 }
 
-// focusedSeconds are those of the focus in which requests were served.
-func (v *view) focusedSeconds() []second {
-	return results.Where(v.seconds, func(s second) bool { return s.ok > 0 && v.focus.overlaps(period{s.at, s.at + 1}) })
+// queueGrowth is the factor by which the time in a queue grows between two utilizations, because
+// that time is inversely proportional to the spare capacity.
+func queueGrowth(from, to float64) float64 {
+	const leastSpare = 0.01 // keeps the factor finite at full utilization
+	spare := func(utilization float64) float64 { return 1 + leastSpare - min(1, utilization) }
+	return spare(from) / spare(to)
 }
-
-// usualLatency is the median within the focus.
-func (v *view) usualLatency() float64 {
-	if !v.loaded {
-		return v.timePer(signals.WriteTime, signals.Writes, v.leader)
-	}
-	return results.Quantile(results.Map(v.focusedSeconds(), func(s second) float64 { return s.p50 }), 0.5)
-}
-
-// Duration formats seconds as a Change does.
-func Duration(s float64) string { return duration(s) }

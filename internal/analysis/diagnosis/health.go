@@ -6,14 +6,18 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results"
 	"raftrig/internal/results/check"
 	"raftrig/internal/results/signals"
 	"raftrig/record"
 )
 
+// That no rule applies does not show that a cluster is healthy, because a signal that was not read
+// looks like one that showed nothing. The cause "none" therefore has requirements of its own.
+
 // A requirement is something that the cause "none" must have evidence for.
-type requirement func(*view) outcome
+type requirement func(evidence.Evidence) outcome
 
 // outcome says what is wrong if a requirement is violated, and what is missing if it is not checked.
 type outcome struct {
@@ -24,235 +28,193 @@ type outcome struct {
 var (
 	// working are the requirements of a cluster that works, at whatever speed.
 	working = []requirement{noAlarm, requestsSucceed, writesAreAccepted, hasLeader, membersAnswer, membersConnect}
-	// observed are the grounds on which the absence of a symptom counts.
-	observed = []requirement{normalLatency, noLag, allPartsWork, stallsRead, syncsRead, tripsRead, queuesRead}
+	// observed are the grounds on which the absence of a symptom counts. They are in observed.go.
+	observed = []requirement{latencyRead, lagRead, allPartsRead, stallsRead, syncsRead, roundTripsRead, queuesRead}
 )
 
-func passedIf(evidence bool, missing string) outcome {
-	if evidence {
-		return outcome{Result: check.Passed}
+var passed = outcome{Result: check.Passed}
+
+func notObserved(missing string) outcome { return outcome{Result: check.NotChecked, text: missing} }
+
+func passedIf(shown bool, missing string) outcome {
+	if shown {
+		return passed
 	}
-	return outcome{text: missing}
+	return notObserved(missing)
 }
 
 func violated(advice, format string, args ...any) outcome {
 	return outcome{check.Violated, fmt.Sprintf(format, args...), advice}
 }
 
-func (v *view) outcomes(of ...[]requirement) []outcome {
-	return results.Map(slices.Concat(of...), func(r requirement) outcome { return r(v) })
+func outcomes(e evidence.Evidence, requirements ...[]requirement) []outcome {
+	return results.Map(slices.Concat(requirements...), func(r requirement) outcome { return r(e) })
 }
 
 // malfunction reports the first requirement of a working cluster that is violated, unless a finding accounts for it.
-func (v *view) malfunction(all []finding) []finding {
-	// A run's own limits can turn a stall into failures, but other clients wait for longer.
-	stalled := v.loaded && v.stalling() && excessOf(v.spells) >= realShare*v.unserved*v.window || longestOf(v.spells).excess >= 10*stall
-	requirements := working
-	for _, f := range all {
-		lost := f.Name == NodeDown || f.Name == Partition
-		switch {
-		case v.queued() && v.unserved > manyUnserved, f.standing != aside && f.Name != Unknown && (lost || v.queued() || stalled || len(v.reigns) > 1):
-			return nil
-		case lost:
-			requirements = []requirement{requestsSucceed}
-		}
+func malfunction(e evidence.Evidence, findings []finding) []finding {
+	if failuresExplained(e, findings) {
+		return nil
 	}
-	for _, o := range v.outcomes(requirements) {
-		if o.Result == check.Violated {
-			f := found(Unknown, 0, nil, "%s", o.text).fix("%s", o.advice)
-			if v.aborted || v.unserved > manyUnserved || !v.loaded && requestsSucceed(v).Result == check.Violated {
-				return []finding{f.as(failure)}
-			}
-			return []finding{f.as(aside)}
+	requirements := working
+	if slices.ContainsFunc(findings, isAboutLostMember) { // a lost follower accounts for all but failed requests
+		requirements = []requirement{requestsSucceed}
+	}
+	for _, o := range outcomes(e, requirements) {
+		if o.Result != check.Violated {
+			continue
 		}
+		f := found(Unknown, nil, "%s", o.text).withAdvice("%s", o.advice)
+		if e.Load.Aborted || e.Load.ManyUnserved() || e.Load.Watch && requestsSucceed(e).Result == check.Violated {
+			return only(f.withPriority(failure))
+		}
+		return only(f.withPriority(sideIssue))
 	}
 	return nil
 }
 
-// withoutSymptom is the only source of the cause "none".
-func (v *view) withoutSymptom() finding {
-	if open := results.Where(v.outcomes(working, observed), func(o outcome) bool { return o.Result != check.Passed }); len(open) > 0 {
-		return v.unproven(open)
+func isAboutLostMember(f finding) bool { return f.Name == NodeDown || f.Name == Partition }
+
+// timeoutStall is the length from which a stall makes any client's requests time out. Empirical.
+const timeoutStall = 10 * evidence.Stall
+
+// failuresExplained reports whether an overload, or a known cause of an outage, a queue, a stall or
+// an election, accounts for whatever else does not work.
+func failuresExplained(e evidence.Evidence, findings []finding) bool {
+	if len(findings) == 0 {
+		return false
 	}
-	if v.loaded {
-		return found(None, 0, nil, "the cluster sustains this load at normal latency")
+	hasQueue := queued(e)
+	if hasQueue && e.Load.ManyUnserved() {
+		return true
+	}
+	// A run's own limits can turn a short stall into failures, but other clients wait for longer.
+	slow := e.Tail.Periods
+	stallCoversFailures := !e.Load.Watch && stalling(e) && slow.Excess() >= evidence.SignificantShare*e.Load.Unserved*e.Signals.Duration()
+	disrupted := hasQueue || stallCoversFailures || slow.Worst().Excess >= timeoutStall || e.Elections.Occurred()
+	return slices.ContainsFunc(findings, func(f finding) bool {
+		return f.priority != sideIssue && f.Name != Unknown && (disrupted || isAboutLostMember(f))
+	})
+}
+
+// withoutSymptom is the only source of the cause "none".
+func withoutSymptom(e evidence.Evidence) finding {
+	unmet := results.Where(outcomes(e, working, observed), func(o outcome) bool { return o.Result != check.Passed })
+	if len(unmet) > 0 {
+		return unproven(e, unmet)
+	}
+	if !e.Load.Watch {
+		return found(None, nil, "the cluster sustains this load at normal latency")
 	}
 	var blind []string
-	if v.p50 == 0 {
+	if e.Latency.P50 == 0 {
 		blind = append(blind, "write latency")
 	}
-	if slices.ContainsFunc(v.nodes, func(n int) bool {
-		return v.whole(signals.Reads, n).increase() > 0 && !v.whole(signals.ReadTime, n).known()
+	if slices.ContainsFunc(e.Members.Nodes, func(n int) bool {
+		return e.Signals.Node(signals.Reads, n).Increase() > 0 && !e.Signals.Node(signals.ReadTime, n).Known()
 	}) {
 		blind = append(blind, "read latency")
 	}
 	blind = append(blind, "requests that wait in a proxy or an HTTP gateway")
-	return found(None, 0, nil, "the servers report no symptom").because("not observed: %s", strings.Join(blind, ", "))
+	return found(None, nil, "the servers report no symptom").because("not observed: %s", strings.Join(blind, ", "))
 }
 
 // unproven names the evidence that is missing, and how to get it.
-func (v *view) unproven(open []outcome) finding {
+func unproven(e evidence.Evidence, unmet []outcome) finding {
+	idle := e.Load.Watch && e.Replication.Idle(e.Leader)
 	summary, advice := "no fault is visible", "repeat the run, or measure these on the servers' hosts"
-	switch {
-	case v.scraped:
+	switch scraped := e.Signals.Scraped(); {
+	case scraped && idle:
+		summary, advice = "the cluster was idle, or refused writes", "check whether its clients got errors"
+	case scraped:
 		advice = "check that Prometheus keeps these metrics of every member, or watch the cluster itself with ENDPOINTS"
-		if v.idle() {
-			summary, advice = "the cluster was idle, or refused writes", "check whether its clients got errors"
-		}
-	case v.idle():
+	case idle:
 		summary, advice = "the cluster is idle, or refuses writes", "check whether its clients get errors, or add a light load with FOREIGN=1"
-	case !v.loaded:
+	case e.Load.Watch:
 		advice = "measure latency with FOREIGN=1, which adds a light load"
 	}
-	f := found(Unknown, 0, nil, "%s; not observed: %s", summary, strings.Join(results.Map(open, func(o outcome) string { return o.text }), ", "))
-	return v.withMissing(f.fix("%s", advice))
+	missing := results.Map(unmet, func(o outcome) string { return o.text })
+	f := found(Unknown, nil, "%s; not observed: %s", summary, strings.Join(missing, ", ")).withAdvice("%s", advice)
+	return withMissingSources(f, e.Signals)
+}
+
+// noAlarm needs no signal if every write of a run was acknowledged.
+func noAlarm(e evidence.Evidence) outcome {
+	allAcknowledged := !e.Load.Watch && !e.Load.ReadOnly && e.Load.Unserved == 0
+	return passedIf(allAcknowledged || e.Signals.ReadThroughout([]int{e.Leader}, evidence.Alarms()...), "alarms")
 }
 
 const readLogs = "read the errors in the clients' and the servers' logs"
 
-// failedWrites are those that the servers have counted.
-func (v *view) failedWrites() (count float64) {
-	for _, n := range v.nodes {
-		count += v.whole(signals.FailedWrites, n).increase()
-	}
-	return count
-}
-
 // requestsSucceed judges a run by its own requests, and a watch by the servers' counters.
-func requestsSucceed(v *view) outcome {
-	switch {
-	case v.aborted:
+func requestsSucceed(e evidence.Evidence) outcome {
+	switch load := e.Load; {
+	case load.Aborted:
 		return violated("see the reason in the verdict", "an error aborted the run")
-	case v.loaded && v.unserved > 0:
-		offered := v.offered * v.window
-		return violated(readLogs, "%.0f of %.0f requests were not served", v.unserved*offered, offered)
-	case !v.loaded && v.errorsOf(signals.FailedRequests) != nil:
-		return violated(readLogs, "the servers failed their clients' requests: %s", errorsText(v.errorsOf(signals.FailedRequests)))
-	case !v.loaded && v.failedWrites() > 0:
-		return violated(readLogs, "the servers failed %.0f of their clients' writes", v.failedWrites())
+	case !load.Watch && load.Unserved > 0:
+		offered := load.Offered * e.Signals.Duration()
+		return violated(readLogs, "%.0f of %.0f requests were not served", load.Unserved*offered, offered)
+	case !load.Watch:
+		return passed
 	}
-	return passedIf(v.loaded || v.read(v.atBothEnds, v.nodes, signals.FailedWrites), "failed requests")
+	if errors := e.Requests.Errors(signals.FailedRequests); len(errors) > 0 {
+		return violated(readLogs, "the servers failed their clients' requests: %s", errorsText(errors))
+	}
+	if failed := e.Requests.FailedWrites(); failed > 0 {
+		return violated(readLogs, "the servers failed %.0f of their clients' writes", failed)
+	}
+	return passedIf(e.Signals.ReadAtBothEnds(e.Members.Nodes, signals.FailedWrites), "failed requests")
 }
 
-// progress names the signal that grows with each accepted write.
-func (v *view) progress() string {
-	if slices.Contains(v.unsupported, signals.Revision) {
-		return signals.Applied
+// writesAreAccepted requires a write in the window's last third, because a cluster that has begun to
+// refuse them may merely look idle.
+func writesAreAccepted(e evidence.Evidence) outcome {
+	if !e.Load.Watch {
+		return passedIf(e.Load.Unserved < 1, "a served request")
 	}
-	return signals.Revision
-}
-
-// idle reports whether a watch has seen that no write was accepted.
-func (v *view) idle() bool {
-	_, advanced := v.lastAdvance(v.progress())
-	return !v.loaded && !advanced && v.atBothEnds(key{v.progress(), v.leader, 0})
-}
-
-// writesAreAccepted requires a recent write, because a cluster that has begun to refuse them may
-// merely look idle.
-func writesAreAccepted(v *view) outcome {
-	if v.loaded {
-		return passedIf(v.unserved < 1, "a served request")
-	}
-	last, ok := v.lastAdvance(v.progress())
+	last, ok := e.Replication.LastAdvance(e.Replication.ProgressSignal())
 	if !ok {
-		return outcome{text: "an accepted write"}
+		return notObserved("an accepted write")
 	}
-	return passedIf(last.from >= v.window*2/3-v.missed(), fmt.Sprintf("an accepted write after %.0f s", last.to))
+	recent := last.From >= lastThird(e.Signals.Duration()).From-e.Signals.MaxGap()
+	return passedIf(recent, fmt.Sprintf("an accepted write after %.0f s", last.To))
 }
 
-func hasLeader(v *view) outcome {
-	if v.withoutLeader() {
+// hasLeader needs no signal if the term is the same at both ends of the window.
+func hasLeader(e evidence.Evidence) outcome {
+	nodes, before, after := e.Members.Nodes, e.Elections.Before, e.Elections.After
+	if reportsNoLeader(e.Members, e.Elections) {
 		return violated(checkMembers, "no node reports that it leads")
 	}
-	lost := results.Where(v.readings(), func(p period) bool {
-		return len(v.nodes) > 0 && every(v.nodes, func(n int) bool {
-			leads := v.whole(signals.Leads, n).within(p)
-			return leads.known() && leads.peak() == 0
-		})
+	leaderless := results.Where(e.Signals.Intervals(), func(p evidence.Period) bool {
+		return len(nodes) > 0 && every(nodes, func(n int) bool { return e.Signals.Node(signals.Leads, n).Within(p).AlwaysZero() })
 	})
-	if len(lost) > 0 && !v.loaded {
-		return violated(checkMembers, "no member had a leader %s", timesOf(lost))
+	if len(leaderless) > 0 && e.Load.Watch {
+		return violated(checkMembers, "no member had a leader %s", timesOf(leaderless))
 	}
-	sameTerm := v.before.term > 0 && v.before.term == v.after.term
-	return passedIf(v.before.leader != 0 && v.after.leader != 0 && (sameTerm || v.read(v.throughout, v.nodes, signals.Leads)), "leadership")
+	sameTerm := before.Number > 0 && before.Number == after.Number
+	return passedIf(before.Leader != 0 && after.Leader != 0 && (sameTerm || e.Signals.ReadThroughout(nodes, signals.Leads)), "leadership")
 }
 
-func membersAnswer(v *view) outcome {
-	for _, n := range v.nodes {
-		if up := v.whole(signals.Up, n); up.known() && up.least() == 0 {
-			return violated(checkNode, "node %d did not answer at %.0f s", n, max(0, up.at[slices.Index(up.values, 0)]))
+// membersAnswer also requires a watch to have read the start times, which show a restart between two readings.
+func membersAnswer(e evidence.Evidence) outcome {
+	nodes := e.Members.Nodes
+	for _, n := range nodes {
+		up := e.Signals.Node(signals.Up, n)
+		for at, value := range up.All() {
+			if value == 0 && up.EverZero() {
+				return violated(checkNode, "node %d did not answer at %.0f s", n, max(0, at))
+			}
 		}
 	}
-	if replicas, _ := strconv.Atoi(v.setting(record.Replicas)); replicas > len(v.nodes) {
-		return outcome{text: fmt.Sprintf("%d of the %d replicas (add them to ENDPOINTS)", replicas-len(v.nodes), replicas)}
+	if replicas, _ := strconv.Atoi(e.Setup.Settings[record.Replicas]); replicas > len(nodes) {
+		return notObserved(fmt.Sprintf("%d of the %d replicas (add them to ENDPOINTS)", replicas-len(nodes), replicas))
 	}
-	return passedIf(v.read(v.throughout, v.nodes, signals.Up) && (v.loaded || v.read(v.atBothEnds, v.nodes, signals.StartTime)), "every node's uptime")
+	restartsVisible := !e.Load.Watch || e.Signals.ReadAtBothEnds(nodes, signals.StartTime)
+	return passedIf(e.Signals.ReadThroughout(nodes, signals.Up) && restartsVisible, "every node's uptime")
 }
 
 // membersConnect asks the leader, because some servers report their peers only while they lead.
-func membersConnect(v *view) outcome {
-	return passedIf(v.loaded || v.read(v.throughout, []int{v.leader}, signals.Peers), "the members' connections")
-}
-
-// normalLatency passes in a watch of servers that time no writes; the answer then says so.
-func normalLatency(v *view) outcome {
-	if v.loaded { // the window's median can hide a slow part
-		return passedIf(v.p50 > 0 && (v.worst < noticeable || float64(len(v.seconds)) > v.window-missedReading), "each second's latency")
-	}
-	return passedIf(slices.Contains(v.unsupported, signals.WriteTime) || v.read(v.throughout, v.nodes, signals.Writes, signals.WriteTime, signals.WriteLongest), "write latency")
-}
-
-// stallsRead covers the delays that the servers of a watch do not time. A run's client sees them all.
-func stallsRead(v *view) outcome {
-	// Only the observer's own timers tell its pause from one of all members.
-	late := func(n int) bool { return v.whole(signals.ReplyTime, n).peak() >= stall }
-	if !v.loaded && !v.scraped && every(v.nodes, late) && !v.throughout(key{signals.ReplyTime, 0, 0}) {
-		return outcome{text: "why every member answered late"}
-	}
-	return passedIf(v.loaded || v.read(v.throughout, v.nodes, signals.ReplyTime, signals.Paused, signals.Snapshots, signals.SnapshotTime, signals.Compactions, signals.CompactionTime) &&
-		(!v.synced || v.read(v.throughout, v.nodes, signals.Syncs, signals.SyncTime, signals.SyncLongest)), "stalls")
-}
-
-// syncsRead and tripsRead need no signal if writes are timed, because a normal latency leaves no room for a slow step.
-func syncsRead(v *view) outcome {
-	timed := every(v.voters, func(n int) bool { return v.sync(n) > 0 }) && v.read(v.atBothEnds, v.voters, signals.Syncs, signals.SyncTime)
-	return passedIf(v.p50 > 0 || !v.synced || timed, "sync latency")
-}
-
-func tripsRead(v *view) outcome {
-	known := every(v.voters, func(n int) bool {
-		return (n == v.leader || v.trip(v.leader, n) > 0) && (!v.existing || v.trip(0, n) > 0)
-	})
-	return passedIf(v.p50 > 0 || v.leader != 0 && known, "round trips")
-}
-
-func queuesRead(v *view) outcome {
-	if v.p50 == 0 && slices.ContainsFunc(v.voters, v.outOfCores) {
-		return outcome{text: "whether requests wait for a saturated CPU"}
-	}
-	return passedIf(v.loaded || v.read(v.atBothEnds, v.voters, signals.CPUTime, signals.Cores) && v.linksRead() &&
-		v.read(v.throughout, []int{v.leader}, signals.Pending, signals.Committed, signals.Applied, signals.Applies, signals.ApplyTime), "CPU and queues")
-}
-
-// linksRead reports whether the queues between the members were read, if the servers report any.
-// Otherwise only the client's own connections have that signal.
-func (v *view) linksRead() bool {
-	has := func(from int) bool {
-		return slices.ContainsFunc(v.nodes, func(to int) bool { return v.signals[key{signals.UnsentBytes, from, to}].known() })
-	}
-	if !v.existing || slices.Contains(v.unsupported, signals.UnsentBytes) || has(0) && !slices.ContainsFunc(v.nodes, has) {
-		return true
-	}
-	return every(v.followers(), func(n int) bool {
-		return v.readTo(n, v.atBothEnds, []int{v.leader}, signals.SentBytes, signals.UnsentBytes) && v.readTo(v.leader, v.atBothEnds, []int{n}, signals.SentBytes, signals.UnsentBytes)
-	})
-}
-
-func noLag(v *view) outcome {
-	source := signals.Lag
-	if slices.ContainsFunc(v.nodes, func(n int) bool { return v.whole(signals.Applied, n).known() }) {
-		source = signals.Applied
-	}
-	return passedIf(len(v.nodes) == 1 || len(v.replicas()) == len(v.nodes)-1 && v.read(v.throughout, v.nodes, source), "replica lag")
+func membersConnect(e evidence.Evidence) outcome {
+	return passedIf(!e.Load.Watch || e.Signals.ReadThroughout([]int{e.Leader}, signals.Peers), "the members' connections")
 }

@@ -3,8 +3,8 @@ package diagnosis
 import (
 	"fmt"
 	"strings"
-	"time"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 )
@@ -25,45 +25,40 @@ var troubles = []struct {
 	{signals.SnapshotsReceived, "snapshot received", "snapshots received", 0},
 }
 
-// sinceStart says what each member had counted when the window opened.
-func (v *view) sinceStart() []string {
-	if v.loaded && !v.existing {
+// sinceStart says what each member had counted when the window opened, with equal members in one
+// line. It says nothing for a run of raftrig's own cluster.
+func sinceStart(e evidence.Evidence) []string {
+	if !e.Load.Watch && !e.Setup.Existing {
 		return nil
 	}
 	var texts []string
 	nodes := map[string][]int{}
-	for _, n := range v.nodes {
-		var counts []string
-		for _, t := range troubles {
-			if count := v.earlier[key{t.signal, n, 0}] - t.normal; count >= 2 {
-				counts = append(counts, fmt.Sprintf("%.0f %s", count, t.many))
-			} else if count >= 1 {
-				counts = append(counts, "1 "+t.one)
-			}
-		}
-		if counts == nil {
+	for _, n := range e.Members.Nodes {
+		text := troublesText(e.Signals, n)
+		if text == "" {
 			continue
 		}
-		text := ": " + strings.Join(counts, ", ")
-		if start := v.whole(signals.StartTime, n); start.known() && start.values[0] < v.began {
-			text = ", up for " + age(v.began-start.values[0]) + text
-		}
-		if nodes[text] = append(nodes[text], n); len(nodes[text]) == 1 {
+		if nodes[text] == nil {
 			texts = append(texts, text)
 		}
+		nodes[text] = append(nodes[text], n)
 	}
 	return results.Map(texts, func(text string) string { return named(nodes[text]) + text })
 }
 
-func age(s float64) string {
-	const day = 24 * time.Hour
-	for _, u := range []struct {
-		name string
-		unit time.Duration
-	}{{"days", day}, {"h", time.Hour}, {"min", time.Minute}} {
-		if s >= 2*u.unit.Seconds() {
-			return fmt.Sprintf("%.0f %s", s/u.unit.Seconds(), u.name)
+// troublesText continues a node's name with its uptime and its troubles, or is "" if it had none.
+func troublesText(all *evidence.Signals, node int) string {
+	var counts []string
+	for _, t := range troubles {
+		if count := all.Before(t.signal, node) - t.normal; count >= 2 {
+			counts = append(counts, fmt.Sprintf("%.0f %s", count, t.many))
+		} else if count >= 1 {
+			counts = append(counts, "1 "+t.one)
 		}
 	}
-	return fmt.Sprintf("%.0f s", s)
+	if counts == nil {
+		return ""
+	}
+	uptime := all.UptimeBefore(node)
+	return textIf(uptime > 0, ", up for %s", age(uptime)) + ": " + strings.Join(counts, ", ")
 }

@@ -4,105 +4,113 @@ import (
 	"fmt"
 	"slices"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/text/plural"
 	"raftrig/record"
 )
 
-// stolenShare is the CPU steal from which a run is INVALID.
-const stolenShare = 0.05
-
-// hostOf returns the host of a node, or for 0 the client's. It has no members if it is unknown.
-func (v *view) hostOf(member int) record.HostShare {
-	for _, h := range v.hosts {
-		if slices.Contains(h.Members, member) {
-			return h
-		}
-	}
-	return record.HostShare{}
-}
-
-func (v *view) sameHost(a, b int) bool { return b != 0 && slices.Contains(v.hostOf(a).Members, b) }
-
-// neededHost returns the first host that commits depend on, and of which something holds.
-func (v *view) neededHost(holds func(record.HostShare) bool) (record.HostShare, bool) {
-	for _, h := range v.hosts {
-		if h.Cores > 0 && holds(h) && v.reaches(h.Members, stall) > 0 {
-			return h, true
-		}
-	}
-	return record.HostShare{}, false
-}
-
-// fullHost returns a host without CPU to spare that commits depend on.
-func (v *view) fullHost() (record.HostShare, bool) {
-	return v.neededHost(func(h record.HostShare) bool { return h.Idle < 1-saturated })
-}
-
-// hostFinding says in one line what took a host's cores. It blames the host only for CPU time that
-// the run did not get.
-func (v *view) hostFinding(h record.HostShare, evidence string) finding {
-	nodes := results.Where(v.nodes, func(n int) bool { return slices.Contains(h.Members, n) })
-	host, topic, why := "the host", ServerCPU, ""
-	if len(nodes) > 0 && len(nodes) < len(v.nodes) {
-		host += " of " + named(nodes)
-	}
-	if h.Idle >= 1-saturated && len(h.Members) > 1 {
-		topic = adviceSharedHost
-	}
-	// A small loss does not explain a large shortfall.
-	least := stolenShare
-	if v.outpaced && h.Idle < 1-saturated {
-		least = max(least, (1-ratio(v.rate, v.offered))/3)
-	}
-	switch cores := plural.Count(h.Cores, "core"); {
-	case h.Cores == 0:
-		why = "cores are scarce, and their use was not measured"
-	case h.Stolen >= least && (h.Blind || h.Stolen >= h.Others):
-		why, topic = host+" is to blame: CPU steal took "+percent(h.Stolen)+" of its time", adviceSteal
-	case h.Throttled >= least && (h.Blind || h.Throttled >= h.Others):
-		why, topic = host+" is to blame: a quota withheld "+percent(h.Throttled)+" of its CPU", adviceQuota
-	case h.Blind:
-		why = fmt.Sprintf("the servers and other processes use %s of %s on %s, and the client %s", percent(h.Others), cores, host, percent(h.Run))
-	case h.Others >= max(least, h.Run/2):
-		why, topic = host+" is to blame: other processes used "+percent(h.Others)+" of its CPU", adviceNeighbors
-	default:
-		why = fmt.Sprintf("the run itself uses %s of %s on %s", percent(h.Run+h.Kernel), cores, host)
-		if lost := h.Others + h.Stolen; lost >= stolenShare {
-			why += ", and loses " + percent(lost) + " to other processes or CPU steal"
-		}
-	}
-	f := found(ServerCPU, 0, nodes, "%s", joinPresent(why, evidence))
-	if dropping := results.Where(nodes, v.dropsDatagrams); len(dropping) > 0 {
-		f = f.because("%s", v.dropsText(v.culprit(dropping)))
-	}
-	if f.topic = topic; v.cold != "" {
-		f = f.because("%s", v.cold)
-	}
-	return f
-}
+// heavyRunQueueWait is the leader's wait for a core, per second, that explains a queue even if its host is not full. Empirical.
+const heavyRunQueueWait = 0.5
 
 // busyHost requires that the servers wait for cores, because a host can be busy without delaying anything.
-func busyHost(v *view) []finding {
-	h, full := v.fullHost()
-	waits := v.of(signals.RunQueueTime, v.leader)
+func busyHost(e evidence.Evidence) []finding {
+	requestsWait := e.Slow() || !e.Load.ClosedLoop && wellAboveFloor(e.Latency, e.Baseline)
+	if !requestsWait {
+		return nil
+	}
+	h, full := e.Hosts.FindOnPath(evidence.HostFull)
+	wait := e.CPUs.RunQueueWait(e.Leader)
 	switch {
-	case !v.slow() && (v.closed || v.p50 < 2*v.floor):
-	case full && (!waits.known() || waits.rate() >= 0.1):
-		return []finding{v.hostFinding(h, "")}
-	case waits.rate() >= 0.5:
-		return []finding{v.hostFinding(v.hostOf(v.leader), fmt.Sprintf("the leader's threads wait %s per second for a core", duration(waits.rate())))}
+	case full && (!e.CPUs.Inspected(e.Leader) || wait >= evidence.SomeRunQueueWait):
+		return only(hostFinding(e, h, ""))
+	case wait >= heavyRunQueueWait:
+		return only(hostFinding(e, e.Hosts.Of(e.Leader), fmt.Sprintf("the leader's threads wait %s per second for a core", duration(wait))))
 	}
 	return nil
 }
 
-// stolenTime explains a tail by CPU steal, if the time that was stolen in the slow periods suffices for them.
-func stolenTime(v *view) []finding {
-	h, ok := v.neededHost(func(h record.HostShare) bool { return h.Stolen >= stolenShare })
-	open, stolen := v.openSpells(), v.whole(signals.Stolen, v.leader)
-	fitting := results.Where(open, func(s spell) bool {
-		return stolen.gain(s.period) >= s.excess || !stolen.known() && h.Stolen*s.length() >= s.excess
-	})
-	return findingIf(v.hostFinding(h, v.tailText()), ok && len(fitting) > 0 && excessOf(fitting) >= excessOf(open)/2)
+// stolenTime explains a tail by CPU steal, if enough time was stolen in the slow periods that have most of its delay.
+func stolenTime(e evidence.Evidence) []finding {
+	h, ok := e.Hosts.FindOnPath(func(h record.HostShare) bool { return h.Stolen >= evidence.HighSteal })
+	if !ok {
+		return nil
+	}
+	stolen := e.Signals.Node(signals.Stolen, e.Leader)
+	left := unattributed(e.Tail)
+	explained := evidence.SlowPeriods(results.Where(left, func(s evidence.SlowPeriod) bool {
+		if stolen.Known() {
+			return stolen.IncreaseIn(s.Period) >= s.Excess
+		}
+		return h.Stolen*s.Length() >= s.Excess
+	}))
+	if len(explained) == 0 || explained.Excess() < majorShare*left.Excess() {
+		return nil
+	}
+	return only(hostFinding(e, h, tailText(e.Load, e.Latency)))
+}
+
+// nodesOn returns those of some nodes that run on a host.
+func nodesOn(h record.HostShare, nodes []int) []int {
+	return results.Where(nodes, func(n int) bool { return slices.Contains(h.Members, n) })
+}
+
+// hostFinding says in one line what took a host's cores, followed by an effect if there is one.
+func hostFinding(e evidence.Evidence, h record.HostShare, effect string) finding {
+	nodes := nodesOn(h, e.Members.Nodes)
+	name := "the host" + textIf(len(nodes) > 0 && len(nodes) < len(e.Members.Nodes), " of %s", named(nodes))
+	text, topic := blameHost(h, name, e.Load)
+	if text == "" {
+		text, topic = hostUseText(h, name), ServerCPU
+		if !evidence.HostFull(h) && len(h.Members) > 1 { // its processes compete only at times
+			topic = adviceSharedHost
+		}
+	}
+	f := found(ServerCPU, nodes, "%s", joinPresent(text, effect)).withTopic(topic)
+	if dropping := results.Where(nodes, e.Network.DropsDatagrams); len(dropping) > 0 {
+		f = f.because("%s", dropsText(e.Network, e.Path.Representative(dropping)))
+	}
+	if e.Hosts.ColdJIT != "" {
+		f = f.because("%s", e.Hosts.ColdJIT)
+	}
+	return f
+}
+
+// neighborShare is how much CPU time other processes must use, relative to the run, to be blamed. Empirical.
+const neighborShare = 0.5
+
+// blameHost names what withheld CPU time from the run, and the topic of its advice. The text is ""
+// if nothing did, because a host is not to blame for what the run itself uses.
+func blameHost(h record.HostShare, name string, load evidence.Load) (text, topic string) {
+	least := evidence.HighSteal
+	if load.Outpaced && evidence.HostFull(h) { // a small loss does not explain a large shortfall
+		least = max(least, load.Shortfall()/evidence.ShortfallFactor)
+	}
+	// Blind means that the servers' use cannot be told from that of other processes.
+	mainLoss := func(share float64) bool { return share >= least && (h.Blind || share >= h.Others) }
+	switch {
+	case h.Cores == 0:
+	case mainLoss(h.Stolen):
+		return name + " is to blame: CPU steal took " + percent(h.Stolen) + " of its time", adviceSteal
+	case mainLoss(h.Throttled):
+		return name + " is to blame: a quota withheld " + percent(h.Throttled) + " of its CPU", adviceQuota
+	case !h.Blind && h.Others >= max(least, neighborShare*h.Run):
+		return name + " is to blame: other processes used " + percent(h.Others) + " of its CPU", adviceNeighbors
+	}
+	return "", ""
+}
+
+// hostUseText says how much of a host the run uses.
+func hostUseText(h record.HostShare, name string) string {
+	cores := plural.Count(h.Cores, "core")
+	switch {
+	case h.Cores == 0:
+		return "cores are scarce, and their use was not measured"
+	case h.Blind:
+		return fmt.Sprintf("the servers and other processes use %s of %s on %s, and the client %s", percent(h.Others), cores, name, percent(h.Run))
+	}
+	lost := h.Others + h.Stolen
+	return fmt.Sprintf("the run itself uses %s of %s on %s", percent(h.Run+h.Kernel), cores, name) +
+		textIf(lost >= evidence.HighSteal, ", and loses %s to other processes or CPU steal", percent(lost))
 }

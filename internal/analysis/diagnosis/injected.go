@@ -5,28 +5,25 @@ import (
 	"math"
 	"slices"
 
-	"raftrig/internal/results"
-	"raftrig/internal/results/signals"
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/record"
 )
 
 // The faults of a script have no cause to find. This file diagnoses the time between them.
 
-// shortestCalm is the least time between injected faults that is diagnosed, in seconds.
-const shortestCalm = 3
-
 // diagnoseBetween returns the diagnosis of the first period outside the injected ones that has a
 // symptom. The answer is "none" only if all of them are healthy, and the last fault has ended.
-func (v *view) diagnoseBetween(injected []period) *record.Diagnosis {
+func diagnoseBetween(observations evidence.Observations, injected []evidence.Period) *record.Diagnosis {
 	var last *record.Diagnosis
-	healthy := every(injected, func(p period) bool { return p.to < v.window })
-	for _, p := range v.outside(injected) {
-		d, symptom := v.cropped(p).diagnose()
+	end := observations.Duration()
+	healthy := every(injected, func(p evidence.Period) bool { return p.To < end })
+	for _, p := range steadyPeriods(injected, end) {
+		d, symptom := diagnose(observations.Cropped(p).Derive())
 		d.Scope = record.BetweenFaults
 		first := &d.Causes[0]
 		first.Summary += ", outside the injected faults"
 		if symptom {
-			first.Evidence = append(first.Evidence, "these times count from the start of the period "+timesOf([]period{p}))
+			first.Evidence = append(first.Evidence, "these times count from the start of the period "+timesOf([]evidence.Period{p}))
 			return d
 		}
 		last, healthy = d, healthy && d.Healthy
@@ -38,56 +35,26 @@ func (v *view) diagnoseBetween(injected []period) *record.Diagnosis {
 	return last
 }
 
-// outside returns the whole seconds of the window that no period touches. The second after one may
-// still hold its replies, and a reading from the second before it may have ended late.
-func (v *view) outside(injected []period) (calm []period) {
-	slices.SortFunc(injected, func(a, b period) int { return cmp.Compare(a.from, b.from) })
+const (
+	// shortestSteady is the least time between injected faults that is diagnosed. Empirical.
+	shortestSteady = 3
+	// drainTime is the time after a fault that may still hold its replies.
+	drainTime = 1
+)
+
+// steadyPeriods returns the whole seconds before end that no injected period touches. A reading
+// from just before a fault may have ended late, and so is left out too.
+func steadyPeriods(injected []evidence.Period, end float64) (steady []evidence.Period) {
 	from := 0.0
-	for _, p := range append(injected, period{v.window + 1, v.window}) {
-		if between := (period{from, math.Floor(min(v.window, p.from-0.5))}); between.length() >= shortestCalm {
-			calm = append(calm, between)
-		}
-		from = max(from, math.Ceil(p.to)+1)
-	}
-	return calm
-}
-
-// cropped returns the view of a part of the window, as if that had been the whole run. It lacks the
-// figures that exist only for the whole run, such as the SLO, and estimates its percentiles from its seconds'.
-func (v *view) cropped(p period) *view {
-	c := *v
-	c.window, c.began, c.activities = p.length(), v.began+p.from, map[*mechanism]activity{}
-	c.signals, c.parts, c.events = map[key]series{}, nil, nil
-	for k, s := range v.signals {
-		// A signal with two readings has either never changed, or is a total that includes the faults.
-		if inside := s.within(p); len(s.at) > 2 {
-			c.signals[k] = series{results.Map(inside.at, func(at float64) float64 { return at - p.from }), inside.values}
-		} else if s.increase() == 0 && signals.KeepsOnlyEnds(k.name) {
-			c.signals[k] = series{[]float64{0, c.window}, []float64{s.last(), s.last()}}
+	addUntil := func(to float64) {
+		if p := (evidence.Period{From: from, To: math.Floor(min(end, to))}); p.Length() >= shortestSteady {
+			steady = append(steady, p)
 		}
 	}
-	for _, r := range v.findReigns() {
-		if r.at <= p.from {
-			c.before = reign{0, r.leader, r.term}
-		}
-		if r.at <= p.to {
-			c.after = reign{c.window, r.leader, r.term}
-		}
+	for _, fault := range slices.SortedFunc(slices.Values(injected), func(a, b evidence.Period) int { return cmp.Compare(a.From, b.From) }) {
+		addUntil(fault.From - evidence.PollSlack)
+		from = max(from, math.Ceil(fault.To)+drainTime)
 	}
-
-	c.load = load{loaded: true, closed: v.closed, readOnly: v.readOnly, threads: v.threads, burst: v.burst, size: v.size, largest: v.largest, writeShare: v.writeShare, fewForP50: true, fewForP99: true}
-	if silent := min(p.to, v.silenceAt+v.silence) - v.silenceAt; silent > 0 && v.silenceAt >= p.from {
-		c.silence, c.silenceAt = silent, v.silenceAt-p.from
-	}
-	for _, s := range v.seconds {
-		if s.at >= p.from && s.at < p.to {
-			s.at -= p.from
-			c.seconds, c.rate, c.offered = append(c.seconds, s), c.rate+s.ok/c.window, c.offered+(s.ok+s.failed)/c.window
-		}
-	}
-	c.unserved = ratio(c.offered-c.rate, c.offered)
-	c.p50, c.mean, c.worst = usualOf(c.seconds), meanOf(c.seconds), worstOf(c.seconds)
-	c.p99 = results.Quantile(results.Map(c.seconds, func(s second) float64 { return s.p99 }), 0.75)
-	c.derive()
-	return &c
+	addUntil(end)
+	return steady
 }

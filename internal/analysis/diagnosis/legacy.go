@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/record"
 )
 
@@ -11,12 +12,12 @@ import (
 var unfoundedBlame = regexp.MustCompile(`the host (of nodes? [\d, ]+ )?is to blame: (its \d+ cores are \d+% busy|it is short of cores|\d+ processes share its \d+ cores)`)
 
 // withFoundedBlame says in stored causes who used the CPU.
-func withFoundedBlame(causes []record.Cause, view func() *view) []record.Cause {
+func withFoundedBlame(causes []record.Cause, derive func() evidence.Evidence) []record.Cause {
 	causes = slices.Clone(causes)
 	for i, c := range causes {
 		causes[i].Summary = unfoundedBlame.ReplaceAllStringFunc(c.Summary, func(string) string {
-			v := view()
-			return v.hostFinding(v.hostOf(slices.Concat(c.Nodes, []int{0})[0]), "").Summary
+			e := derive()
+			return hostFinding(e, e.Hosts.Of(slices.Concat(c.Nodes, []int{0})[0]), "").Summary
 		})
 	}
 	return causes

@@ -4,10 +4,14 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results"
 	"raftrig/internal/results/check"
 	"raftrig/internal/results/signals"
 )
+
+// These rules find members that do not answer when the window closes. absences.go has those for
+// members that were lost for a time.
 
 const (
 	checkNode    = "check the node's log, its host and the network to it"
@@ -15,156 +19,165 @@ const (
 	addEndpoints = "add a reachable address of each member to ENDPOINTS"
 )
 
-// end is the window's last two readings.
-func (v *view) end() period { return period{v.window - 2*v.interval, v.window} }
-
-// disabled reports whether a node answered without taking part.
-func (v *view) disabled(node int, at float64) bool {
-	return slices.ContainsFunc(v.parts[signals.Disabled], func(p part) bool { return p.node == node && p.value(at) > 0 })
+// memberPriority ranks a finding about a member. It comes first, unless it is from a run of
+// raftrig's own cluster, where an overload can silence a member.
+func memberPriority(e evidence.Evidence) priority {
+	if !e.Load.Watch && !e.Setup.Existing {
+		return sideIssue
+	}
+	return failure
 }
 
-// gone reports whether a node was disabled, or silent at the window's end without being paused.
-func (v *view) gone(node int) bool {
-	up := v.whole(signals.Up, node).within(v.end())
-	return v.disabled(node, v.window) || up.known() && up.peak() == 0 && v.whole(signals.Paused, node).gain(v.end()) < stall
+// heldUp reports whether an interruption can have kept a node from answering within a period.
+func heldUp(interruptions evidence.Interruptions, node int, p evidence.Period) bool {
+	return len(interruptions.On(node).Lasting(evidence.LongStall).During(p)) > 0
 }
 
-// withoutLeader reports whether the nodes themselves said at the end that they had no leader.
-func (v *view) withoutLeader() bool {
-	if v.after.leader != 0 {
+// isLost reports whether a node does not answer at the end, for another reason than its load or a stall.
+func isLost(e evidence.Evidence, node int) bool {
+	if !e.Members.Gone(node) {
 		return false
 	}
-	if has := v.closing(signals.HasLeader); len(has) > 0 {
-		return slices.Max(has) == 0
+	neverRan := e.Members.Down(node) && e.CPUs.Used(node) == 0
+	onlyStalled := !e.Members.Silent(node) && heldUp(e.Interruptions, node, e.Signals.End())
+	return neverRan || !overloaded(e, node) && !onlyStalled
+}
+
+// downNodes finds the lost members, and says whether the others have a quorum.
+func downNodes(e evidence.Evidence) []finding {
+	members := e.Members
+	nodes := results.Where(members.Nodes, func(n int) bool { return isLost(e, n) })
+	if len(nodes) == 0 {
+		return nil
 	}
-	leads := v.closing(signals.Leads)
-	return len(leads) > 0 && len(leads) == len(v.nodes) && slices.Max(leads) == 0
+	f := found(NodeDown, nodes, "%s did not answer", named(nodes)).withAdvice(checkNode).withPriority(memberPriority(e))
+	if every(nodes, members.Silent) {
+		f.Summary = silenceText(named(nodes), len(nodes))
+	} else {
+		f = withSilentAddresses(f, e.Parts)
+	}
+	hasLeader := func(n int) evidence.Series { return e.Signals.Node(signals.HasLeader, n) }
+	servingMetrics := results.Where(nodes, func(n int) bool { return members.Silent(n) && e.Signals.Current(hasLeader(n)) })
+	if leaderless := results.Where(servingMetrics, func(n int) bool { return hasLeader(n).Last() == 0 }); len(leaderless) > 0 {
+		f = f.because("the metrics of %s still answer, and report no leader", named(leaderless))
+	}
+
+	// The lost members still run if another member is connected to all, or if commits depend on them.
+	peers := members.AtClose(signals.Peers)
+	running := len(peers) > 0 && slices.Max(peers) >= members.Peers()
+	if !members.IsMajority(len(except(members.Voters, nodes))) {
+		quorum, reason := hasQuorum(e)
+		f = f.because("%s", reason)
+		if quorum != check.Passed {
+			return only(withoutQuorum(e, f, quorum))
+		}
+		running = running || len(peers) == 0
+	}
+	neverReached := e.Setup.Existing && every(nodes, members.Down) && len(servingMetrics) == 0
+	switch {
+	case neverReached && running:
+		return only(notReachable(nodes, f.Evidence...))
+	case neverReached:
+		return only(f.withAdvice("%s; if it runs, %s", checkNode, addEndpoints))
+	}
+	return only(f)
+}
+
+// withoutQuorum raises a finding about lost members whose quorum is lost or in doubt. That can explain a latency of any length.
+func withoutQuorum(e evidence.Evidence, f finding, quorum check.Result) finding {
+	if quorum == check.Violated {
+		f.Summary = "no quorum: " + f.Summary
+	}
+	if e.Setup.Existing {
+		f = f.withAdvice(checkMembers)
+	}
+	return f.withCost(e.Signals.Duration()).withPriority(min(f.priority, ordinary))
+}
+
+// reportsNoLeader reports whether the nodes themselves said at the end that they had no leader.
+func reportsNoLeader(members evidence.Members, elections evidence.Elections) bool {
+	if elections.After.Leader != 0 {
+		return false
+	}
+	if hasLeader := members.AtClose(signals.HasLeader); len(hasLeader) > 0 {
+		return slices.Max(hasLeader) == 0
+	}
+	leads := members.AtClose(signals.Leads)
+	return len(leads) > 0 && len(leads) == len(members.Nodes) && slices.Max(leads) == 0
 }
 
 // hasQuorum judges a cluster of which no majority answers. On an existing cluster, that may be due
 // to the client's own network, so only the word of a member counts.
-func (v *view) hasQuorum() (_ check.Result, evidence string) {
+func hasQuorum(e evidence.Evidence) (_ check.Result, reason string) {
 	const lost = "the other voters are no quorum"
-	peers := v.closing(signals.Peers)
-	advances := func(name string) bool { last, ok := v.lastAdvance(name); return ok && last.from >= v.end().from }
-	stands := func(n int) bool {
-		applied := v.whole(signals.Applied, n).within(v.end())
-		return len(applied.at) > 1 && applied.increase() == 0
+	end, peers := e.Signals.End(), e.Members.AtClose(signals.Peers)
+	advances := func(index string) bool {
+		last, ok := e.Replication.LastAdvance(index)
+		return ok && last.From >= end.From
 	}
+	appliesNothing := func(n int) bool { return e.Signals.Node(signals.Applied, n).Within(end).Frozen() }
 	switch {
-	case v.withoutLeader():
+	case reportsNoLeader(e.Members, e.Elections):
 		return check.Violated, lost + ", and report that they have no leader"
-	case len(peers) > 0 && 2*(slices.Max(peers)+1) <= float64(len(v.voters)):
+	case len(peers) > 0 && 2*(slices.Max(peers)+1) <= float64(len(e.Members.Voters)): // with itself, it reaches half at most
 		return check.Violated, lost + ", and report that they are connected to no majority"
-	case advances(signals.Committed) || advances(signals.Applied) || v.loaded && v.unserved == 0:
+	case advances(signals.Committed) || advances(signals.Applied) || !e.Load.Watch && e.Load.Unserved == 0:
 		return check.Passed, "the cluster has a quorum, because it commits entries"
-	case results.Quantile(v.closing(signals.HasLeader), 1) > 0: // which lasts only an election timeout without a quorum
+	case results.Quantile(e.Members.AtClose(signals.HasLeader), 1) > 0: // which lasts only an election timeout without a quorum
 		return check.Passed, "a member that answers reports that it has a leader"
-	case !v.existing && (v.unserved >= manyUnserved || slices.ContainsFunc(v.voters, stands)):
+	case !e.Setup.Existing && (e.Load.Unserved >= evidence.UnservedAtP99 || slices.ContainsFunc(e.Members.Voters, appliesNothing)):
 		return check.Violated, lost
 	}
 	return check.NotChecked, "not observed: whether the cluster has a quorum"
 }
 
-// silent reports whether a node accepted connections but answered nothing when the window closed.
-// A defragmentation does that too, and is a cause of its own.
-func (v *view) silent(node int) bool {
-	return v.gone(node) && v.whole(signals.Defragmenting, node).last() == 0 &&
-		slices.ContainsFunc(v.parts[signals.Silent], func(p part) bool { return p.node == node })
-}
-
-func silence(subject string, count int) string {
+func silenceText(subject string, count int) string {
 	if count == 1 {
 		return subject + " accepts connections but answers nothing"
 	}
 	return subject + " accept connections but answer nothing"
 }
 
-// withSilence adds the silent addresses to a finding. They prove nothing by themselves, because a
-// proxy may accept connections for an address that it cannot reach.
-func (v *view) withSilence(f finding) finding {
-	addresses := slices.Compact(slices.Sorted(slices.Values(partNames(v.parts[signals.Silent]))))
+// withSilentAddresses adds to a finding the addresses that accept connections but answer nothing. They
+// prove nothing by themselves, because a proxy may accept connections for an address that it cannot reach.
+func withSilentAddresses(f finding, parts evidence.Parts) finding {
+	addresses := slices.Compact(slices.Sorted(slices.Values(partNames(parts.All(signals.Silent)))))
 	if len(addresses) == 0 {
 		return f
 	}
-	return f.because("%s", silence(strings.Join(addresses, ", "), len(addresses)))
+	return f.because("%s", silenceText(strings.Join(addresses, ", "), len(addresses)))
 }
 
 // hungStorage finds the silent nodes whose metrics show that they run and have a leader, but
 // complete no commit of their database. etcd's status waits for that commit.
-func (v *view) hungStorage() []finding {
-	nodes := results.Where(v.nodes, func(n int) bool {
-		commits := v.whole(signals.StateSyncs, n).within(v.end())
-		return v.silent(n) && v.whole(signals.HasLeader, n).last() > 0 && len(commits.at) > 1 && commits.increase() == 0
+func hungStorage(e evidence.Evidence) []finding {
+	nodes := results.Where(e.Members.Nodes, func(n int) bool {
+		commits := e.Signals.Node(signals.StateSyncs, n).Within(e.Signals.End())
+		return e.Members.Silent(n) && e.Signals.Node(signals.HasLeader, n).Last() > 0 && commits.Frozen()
 	})
 	if len(nodes) == 0 {
 		return nil
 	}
-	return v.absence(found(DiskStalls, 0, nodes, "probably the storage of %s hangs", named(nodes)).
-		because("the metrics still answer, and show that no commit of the database completes").fix("%s", v.advice(adviceHung)))
-}
-
-func downNodes(v *view) []finding { return append(v.unansweringNodes(), v.hungStorage()...) }
-
-func (v *view) unansweringNodes() []finding {
-	// A node that uses the CPU or fills its connections may only be too busy to answer.
-	nodes := results.Where(v.nodes, func(n int) bool {
-		_, busy := v.lastingHandicap(n)
-		return v.silent(n) && !busy || v.gone(n) && (!busy && !v.heldUp(n, v.end()) || v.down(n) && v.cpu(n) == 0)
-	})
-	if len(nodes) == 0 {
-		return nil
-	}
-	f := found(NodeDown, 0, nodes, "%s did not answer", named(nodes)).fix(checkNode)
-	if every(nodes, v.silent) {
-		f.Summary = silence(named(nodes), len(nodes))
-	} else {
-		f = v.withSilence(f)
-	}
-	servesMetrics := results.Where(nodes, func(n int) bool { return v.silent(n) && v.current(v.whole(signals.HasLeader, n)) })
-	if leaderless := results.Where(servesMetrics, func(n int) bool { return v.whole(signals.HasLeader, n).last() == 0 }); len(leaderless) > 0 {
-		f = f.because("the metrics of %s still answer, and report no leader", named(leaderless))
-	}
-	f = v.absence(f)[0]
-	neverReached := v.existing && every(nodes, v.down) && len(servesMetrics) == 0
-	peers := v.closing(signals.Peers)
-	running := len(peers) > 0 && slices.Max(peers) >= float64(len(v.nodes)-1)
-	if left := results.Where(v.voters, func(n int) bool { return !slices.Contains(nodes, n) }); 2*len(left) <= len(v.voters) {
-		quorum, evidence := v.hasQuorum()
-		if f = f.because("%s", evidence); quorum != check.Passed {
-			if quorum == check.Violated {
-				f.Summary = "no quorum: " + f.Summary
-			}
-			if f.cost, f.standing = v.window, min(f.standing, ordinary); v.existing {
-				f = f.fix(checkMembers)
-			}
-			return []finding{f}
-		}
-		running = running || len(peers) == 0
-	}
-	switch {
-	case neverReached && running:
-		return []finding{notReachable(nodes, f.Evidence...)}
-	case neverReached:
-		f = f.fix("%s; if it runs, %s", checkNode, addEndpoints)
-	}
-	return []finding{f}
+	return only(found(DiskStalls, nodes, "probably the storage of %s hangs", named(nodes)).
+		because("the metrics still answer, and show that no commit of the database completes").
+		withTopic(adviceHung).withPriority(memberPriority(e)))
 }
 
 // unaddressedNodes finds the members that only the leader reports as running.
-func unaddressedNodes(v *view) []finding {
-	nodes := results.Where(v.unaddressed, func(n int) bool {
-		return v.whole(signals.Up, n).least() > 0 && !v.whole(signals.ReplyTime, n).known()
+func unaddressedNodes(e evidence.Evidence) []finding {
+	nodes := results.Where(e.Members.Unaddressed, func(n int) bool {
+		return e.Signals.Node(signals.Up, n).Min() > 0 && !e.Signals.Node(signals.ReplyTime, n).Known()
 	})
 	if len(nodes) == 0 {
 		return nil
 	}
-	return []finding{notReachable(nodes, "the stream's leader reports them as online")}
+	return only(notReachable(nodes, "the stream's leader reports them as online"))
 }
 
-func notReachable(nodes []int, evidence ...string) finding {
-	f := found(Unknown, 0, nodes, "not reachable from here: %s", named(nodes)).
-		fix("%s; if its address is right, read its log, because it may accept no more connections", addEndpoints)
-	f.Evidence, f.standing = evidence, aside
+// notReachable is the answer for members that run, but that the client cannot reach.
+func notReachable(nodes []int, reasons ...string) finding {
+	f := found(Unknown, nodes, "not reachable from here: %s", named(nodes)).withPriority(sideIssue).
+		withAdvice("%s; if its address is right, read its log, because it may accept no more connections", addEndpoints)
+	f.Evidence = reasons
 	return f
 }

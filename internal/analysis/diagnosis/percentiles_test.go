@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/record"
 )
 
@@ -21,9 +22,8 @@ func TestOnlyPercentilesOfRequestsAreCalledSo(t *testing.T) {
 			t.Errorf("a part of the window: %q", got)
 		}
 	}
-	for want, l := range map[string]load{"p99 is 50 ms": {loaded: true}, "the mean latency": {}, "p99 is among": {loaded: true, unserved: 0.1}} {
-		l.p99 = 50 * ms
-		if got := (&view{load: l}).tailText(); !strings.HasPrefix(got, want) {
+	for want, l := range map[string]evidence.Load{"p99 is 50 ms": {}, "the mean latency": {Watch: true}, "p99 is among": {Unserved: 0.1}} {
+		if got := tailText(l, evidence.Latency{P99: 50 * ms}); !strings.HasPrefix(got, want) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"math"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 	"raftrig/record"
@@ -18,13 +19,13 @@ type quantity struct {
 	topic string
 	of    measure
 	unit  string
-	// least is the difference that is worth a mention.
+	// least is the difference that is worth a mention. Empirical.
 	least float64
 	is    traits
 }
 
 // measure returns NaN for what was not observed.
-type measure func(*view) float64
+type measure func(sample) float64
 
 type traits int
 
@@ -36,57 +37,82 @@ const (
 	eitherWay                       // a decrease counts too
 )
 
-// totals are figures of a whole run that no signal has.
-type totals struct {
-	// stages are by figure and name.
-	stages map[[2]string]float64
-	// inFlight is the highest use of MAX_INFLIGHT, and compiling the JIT compiler's share of the window.
-	inFlight, lateSends, compiling float64
-	// sentBytes and sentPackets are the leader's, per second.
-	sentBytes, sentPackets float64
+// sample is one side of a comparison: a part of a window, or a whole run.
+type sample struct {
+	signals evidence.Focus
+	members evidence.Members
+	leader  int
+	hosts   []record.HostShare
+	// served is in requests per second. writeShare and capped are as in evidence.Load.
+	served, writeShare, capped float64
+	// throughput and totals are known only for a whole run.
+	throughput float64
+	totals     evidence.Totals
+}
+
+func sampleOf(e evidence.Evidence, p evidence.Period) sample {
+	e = e.At(p, e.Leader)
+	s := sample{signals: e.Focus, members: e.Members, leader: e.Leader, hosts: e.Hosts.All, writeShare: e.Load.WriteShare, capped: e.Load.Capped}
+	if e.Load.Watch {
+		s.served = e.Focus.Node(signals.Applied, e.Leader).Rate()
+		return s
+	}
+	seconds := e.Latency.Seconds.ServedIn(p)
+	for _, second := range seconds {
+		s.served += second.OK
+	}
+	s.served = ratio(s.served, float64(len(seconds)))
+	return s
 }
 
 var quantities = []quantity{
-	{"writes/s", "", onLeader(signals.Applied, series.rate), asCount, fewEntries, proportional},
+	{"writes/s", "", onLeader(signals.Applied, evidence.Series.Rate), asCount, evidence.FewEntries, proportional},
 	{"sync time", "disk", leaderTime(signals.SyncTime, signals.Syncs), inSeconds, 0.0005, 0},
-	{"longest sync", "disk", onAnyVoter(signals.SyncLongest, series.peak), inSeconds, 0.005, 0},
-	{"writes per sync", "disk", (*view).writesPerSync, asCount, 0.5, proportional | eitherWay},
+	{"longest sync", "disk", onAnyVoter(signals.SyncLongest, evidence.Series.Max), inSeconds, 0.005, 0},
+	{"writes per sync", "disk", sample.writesPerSync, asCount, 0.5, proportional | eitherWay},
 	{"state sync time", "", leaderTime(signals.StateTime, signals.StateSyncs), inSeconds, 0.001, 0},
 	{"apply time", "", leaderTime(signals.ApplyTime, signals.Applies), inSeconds, 0.0001, 0},
 	{"snapshot time", "snapshots", leaderTime(signals.SnapshotTime, signals.Snapshots), inSeconds, 0.01, 0},
-	{"snapshots/s", "snapshots", onAnyVoter(signals.Snapshots, series.rate), asCount, 0.05, proportional},
+	{"snapshots/s", "snapshots", onAnyVoter(signals.Snapshots, evidence.Series.Rate), asCount, 0.05, proportional},
 	{"round trip", "", toQuorum(signals.RTT), inSeconds, 0.005, 0},
 	{"unsent data", "", toQuorum(signals.UnsentBytes), inBytes, 16e3, 0},
-	{"TCP retransmissions", "", (*view).retransmittedShare, asShare, 0.001, 0},
-	{"dropped UDP datagrams/s", "", onAnyVoter(signals.DroppedDatagrams, series.rate), asCount, 1, 0},
-	{"leader's bytes sent per request", "traffic", perServed((*view).leaderTraffic), inBytes, 8, 0},
-	{"leader's packets per request", "traffic", perServed(func(v *view) float64 { return positive(v.totals.sentPackets) }), asCount, 0.01, 0},
-	{"leader CPU", "cpu", onLeader(signals.CPUTime, series.rate), inCores, 0.1, proportional},
-	{"leader CPU per request", "cpu", perServed(onLeader(signals.CPUTime, series.rate)), inSeconds, 1e-6, 0},
-	{"use of the leader's cores", "cpu", (*view).leaderCoreUse, asShare, 0.05, capacity | onlyWhenFull},
+	{"TCP retransmissions", "", sample.retransmittedShare, asShare, 0.001, 0},
+	{"dropped UDP datagrams/s", "", onAnyVoter(signals.DroppedDatagrams, evidence.Series.Rate), asCount, 1, 0},
+	{"leader's bytes sent per request", "traffic", perServed(sample.leaderTraffic), inBytes, 8, 0},
+	{"leader's packets per request", "traffic", perServed(func(s sample) float64 { return positive(s.totals.SentPackets) }), asCount, 0.01, 0},
+	{"leader CPU", "cpu", onLeader(signals.CPUTime, evidence.Series.Rate), inCores, 0.1, proportional},
+	{"leader CPU per request", "cpu", perServed(onLeader(signals.CPUTime, evidence.Series.Rate)), inSeconds, 1e-6, 0},
+	{"use of the leader's cores", "cpu", sample.leaderCoreUse, asShare, 0.05, capacity | onlyWhenFull},
 	{"host CPU", "", onAnyHost(func(h record.HostShare) float64 { return 1 - h.Idle }), asShare, 0.05, proportional | capacity},
 	{"CPU steal", "", onAnyHost(func(h record.HostShare) float64 { return h.Stolen }), asShare, 0.02, 0},
 	{"CPU of other processes", "", onAnyHost(othersShare), asShare, 0.05, 0},
-	{"run-queue wait per second", "", onAnyVoter(signals.RunQueueTime, series.rate), inSeconds, 0.05, proportional},
-	{"CPU throttling", "", onAnyVoter(signals.Throttled, series.rate), asShare, 0.02, 0},
-	{"paused time", "pauses", onLeader(signals.Paused, series.rate), asShare, 0.02, 0},
-	{"longest pause", "pauses", onAnyVoter(signals.PauseLongest, series.peak), inSeconds, 0.005, 0},
-	{"longest garbage collection pause", "pauses", onAnyVoter(signals.CollectionLongest, series.peak), inSeconds, 0.005, 0},
-	{"JIT compilation", "", func(v *view) float64 { return v.totals.compiling }, asShare, 0.02, 0},
-	{"state size", "", onLeader(signals.StateBytes, series.median), inBytes, 1e6, accumulates},
-	{"leader memory", "", onLeader(signals.MemoryBytes, series.median), inBytes, 16e6, accumulates},
-	{"pending proposals", "", onLeader(signals.Pending, series.median), asCount, fewEntries, proportional},
-	{"p99 of schedule lag", "", func(v *view) float64 { return v.totals.lateSends }, inSeconds, 0.0005, 0},
-	{"use of MAX_INFLIGHT", "", func(v *view) float64 { return v.totals.inFlight }, asShare, 0.05, capacity | onlyWhenFull},
-	{"requests dropped at MAX_INFLIGHT", "", func(v *view) float64 { return v.capped }, asShare, 0.001, 0},
+	{"run-queue wait per second", "", onAnyVoter(signals.RunQueueTime, evidence.Series.Rate), inSeconds, 0.05, proportional},
+	{"CPU throttling", "", onAnyVoter(signals.Throttled, evidence.Series.Rate), asShare, 0.02, 0},
+	{"paused time", "pauses", onLeader(signals.Paused, evidence.Series.Rate), asShare, 0.02, 0},
+	{"longest pause", "pauses", onAnyVoter(signals.PauseLongest, evidence.Series.Max), inSeconds, 0.005, 0},
+	{"longest garbage collection pause", "pauses", onAnyVoter(signals.CollectionLongest, evidence.Series.Max), inSeconds, 0.005, 0},
+	{"JIT compilation", "", func(s sample) float64 { return orNaN(s.totals.Compiling) }, asShare, 0.02, 0},
+	{"state size", "", onLeader(signals.StateBytes, evidence.Series.Median), inBytes, 1e6, accumulates},
+	{"leader memory", "", onLeader(signals.MemoryBytes, evidence.Series.Median), inBytes, 16e6, accumulates},
+	{"pending proposals", "", onLeader(signals.Pending, evidence.Series.Median), asCount, evidence.FewEntries, proportional},
+	{"p99 of schedule lag", "", func(s sample) float64 { return orNaN(s.totals.LagP99) }, inSeconds, 0.0005, 0},
+	{"use of MAX_INFLIGHT", "", func(s sample) float64 { return s.totals.InFlightUse }, asShare, 0.05, capacity | onlyWhenFull},
+	{"requests dropped at MAX_INFLIGHT", "", func(s sample) float64 { return s.capped }, asShare, 0.001, 0},
 }
 
-// stagesOf returns the stages of "p50" or "p99".
-func stagesOf(figure string) []quantity {
+var (
+	medianStages = stageQuantities("p50", func(t evidence.Totals) map[string]float64 { return t.MedianStages })
+	tailStages   = stageQuantities("p99", func(t evidence.Totals) map[string]float64 { return t.TailStages })
+)
+
+// stageQuantities has a quantity for each stage of the writes near a percentile.
+func stageQuantities(figure string, times func(evidence.Totals) map[string]float64) []quantity {
+	const least = 0.0001
+
 	return results.Map(record.StageNames[:], func(name string) quantity {
-		return quantity{name: figure + "'s " + name + " stage", unit: inSeconds, least: 0.0001, of: func(v *view) float64 {
-			s, ok := v.totals.stages[[2]string{figure, name}]
-			return observedIf(ok, s)
+		return quantity{name: figure + "'s " + name + " stage", unit: inSeconds, least: least, of: func(s sample) float64 {
+			time, ok := times(s.totals)[name]
+			return observedIf(ok, time)
 		}}
 	})
 }
@@ -100,90 +126,88 @@ func observedIf(ok bool, x float64) float64 {
 
 func positive(x float64) float64 { return observedIf(x > 0, x) }
 
+func orNaN(x *float64) float64 {
+	if x == nil {
+		return math.NaN()
+	}
+	return *x
+}
+
 // highest ignores what was not observed.
 func highest(values []float64) float64 {
 	values = results.Where(values, func(x float64) bool { return !math.IsNaN(x) })
 	return observedIf(len(values) > 0, results.Quantile(values, 1))
 }
 
-func onLeader(name string, figure func(series) float64) measure {
-	return func(v *view) float64 {
-		s := v.of(name, v.leader)
-		return observedIf(s.known(), figure(s))
-	}
+func (s sample) onNode(name string, node int, figure func(evidence.Series) float64) float64 {
+	series := s.signals.Node(name, node)
+	return observedIf(series.Known(), figure(series))
 }
 
-func onAnyVoter(name string, figure func(series) float64) measure {
-	return func(v *view) float64 {
-		return highest(results.Map(v.voters, func(n int) float64 { return observedIf(v.of(name, n).known(), figure(v.of(name, n))) }))
+func onLeader(name string, figure func(evidence.Series) float64) measure {
+	return func(s sample) float64 { return s.onNode(name, s.leader, figure) }
+}
+
+func onAnyVoter(name string, figure func(evidence.Series) float64) measure {
+	return func(s sample) float64 {
+		return highest(results.Map(s.members.Voters, func(n int) float64 { return s.onNode(name, n, figure) }))
 	}
 }
 
 func onAnyHost(share func(record.HostShare) float64) measure {
-	return func(v *view) float64 {
-		return highest(results.Map(v.hosts, func(h record.HostShare) float64 { return observedIf(h.Cores > 0, share(h)) }))
+	return func(s sample) float64 {
+		return highest(results.Map(s.hosts, func(h record.HostShare) float64 { return observedIf(h.Cores > 0, share(h)) }))
 	}
 }
 
 func othersShare(h record.HostShare) float64 { return observedIf(!h.Blind, h.Others) }
 
-func leaderTime(time, count string) measure {
-	return func(v *view) float64 {
-		return observedIf(v.of(time, v.leader).known(), v.timePer(time, count, v.leader))
+// leaderTime is the mean time of some work on the leader.
+func leaderTime(timer, counter string) measure {
+	return func(s sample) float64 {
+		return observedIf(s.signals.Node(timer, s.leader).Known(), s.signals.MeanTime(timer, counter, s.leader))
 	}
 }
 
+// toQuorum is the median of a gauge on the connection that completes the leader's best quorum.
 func toQuorum(name string) measure {
-	return func(v *view) float64 {
-		return observedIf(!math.IsNaN(v.toFollowers(name)), v.quorum(func(peer int) float64 { return v.link(name, v.leader, peer).median() }))
+	return func(s sample) float64 {
+		median := func(peer int) float64 { return s.signals.Link(name, s.leader, peer).Median() }
+		return observedIf(!math.IsNaN(s.toFollowers(name)), s.members.QuorumTime(median))
 	}
+}
+
+// perServed divides a rate by the requests per second.
+func perServed(rate measure) measure {
+	return func(s sample) float64 { return rate(s) / positive(s.served) }
 }
 
 // toFollowers is the rate of a counter over all of the leader's connections to voters.
-func (v *view) toFollowers(name string) float64 {
+func (s sample) toFollowers(name string) float64 {
 	sum, known := 0.0, false
-	for _, n := range v.voters {
-		if s := v.link(name, v.leader, n); s.known() {
-			sum, known = sum+s.rate(), true
+	for _, n := range s.members.Voters {
+		if series := s.signals.Link(name, s.leader, n); series.Known() {
+			sum, known = sum+series.Rate(), true
 		}
 	}
 	return observedIf(known, sum)
 }
 
-func (v *view) leaderTraffic() float64 {
-	if sent := v.toFollowers(signals.SentBytes); sent > 0 {
+func (s sample) leaderTraffic() float64 {
+	if sent := s.toFollowers(signals.SentBytes); sent > 0 {
 		return sent
 	}
-	return positive(v.totals.sentBytes)
+	return positive(s.totals.SentBytes)
 }
 
-func (v *view) retransmittedShare() float64 {
-	return v.toFollowers(signals.ResentBytes) / positive(v.toFollowers(signals.SentBytes))
+func (s sample) retransmittedShare() float64 {
+	return s.toFollowers(signals.ResentBytes) / positive(s.toFollowers(signals.SentBytes))
 }
 
-func (v *view) leaderCoreUse() float64 {
-	return positive(v.of(signals.CPUTime, v.leader).rate()) / positive(v.of(signals.Cores, v.leader).median())
+func (s sample) leaderCoreUse() float64 {
+	return positive(s.signals.Node(signals.CPUTime, s.leader).Rate()) / positive(s.signals.Node(signals.Cores, s.leader).Median())
 }
 
-func (v *view) writesPerSync() float64 {
-	return positive(v.servedRate()*v.writeShare) / positive(v.of(signals.Syncs, v.leader).rate())
-}
-
-// servedRate is the throughput within the focus.
-func (v *view) servedRate() float64 {
-	if !v.loaded {
-		return v.of(signals.Applied, v.leader).rate()
-	}
-	sum, seconds := 0.0, v.focusedSeconds()
-	for _, s := range seconds {
-		sum += s.ok
-	}
-	if v.focus == (period{0, v.window}) || seconds == nil {
-		return v.rate
-	}
-	return sum / float64(len(seconds))
-}
-
-func perServed(rate measure) measure {
-	return func(v *view) float64 { return rate(v) / positive(v.servedRate()) }
+func (s sample) writesPerSync() float64 {
+	return positive(s.served*s.writeShare) / positive(s.signals.Node(signals.Syncs, s.leader).Rate())
 }

@@ -1,56 +1,56 @@
 package diagnosis
 
-import "raftrig/record"
+import (
+	"slices"
 
-// readLatency has 0 for a percentile that is unknown.
-type readLatency struct{ p50, p99 float64 }
+	"raftrig/internal/analysis/diagnosis/evidence"
+)
 
-func readLatencyOf(d record.Distribution) readLatency {
-	at := func(rank float64) float64 {
-		if p, ok := d.Figure(rank); ok && !p.AtLeast {
-			return p.US / 1e6
-		}
-		return 0
-	}
-	return readLatency{at(50), at(99)}
+// A follower asks the leader for its commit index before it serves a linearizable read.
+
+// readMedians lists the p50 of each node's reads.
+func readMedians(latency evidence.Latency, nodes []int) string {
+	return byNode(nodes, func(n int) float64 { return latency.Reads[n].P50 })
 }
 
-func (v *view) readMedians() string {
-	return byNode(v.nodes, func(n int) float64 { return v.reads[n].p50 })
-}
-
-// withFollowerReads notes that a follower asks the leader before it serves a linearizable read.
-func (v *view) withFollowerReads(f finding) finding {
-	leader := v.reads[v.leader].p50
-	for _, n := range v.nodes {
-		if leader > 0 && v.reads[n].p50 > leader+v.trip(v.leader, n)/2 {
-			return f.because("reads on a follower add its round trip to the leader: p50 %s", v.readMedians()).
-				fix("read from the leader (READ_FROM=leader), or %s", v.advice(RoundTrip))
-		}
+// withFollowerReads adds to a finding about round trips that reads on followers pay for one, if
+// they take longer than the leader's by most of it.
+func withFollowerReads(e evidence.Evidence, f finding) finding {
+	onLeader := e.Latency.Reads[e.Leader].P50
+	paysRoundTrip := func(n int) bool { return e.Latency.Reads[n].P50 > onLeader+majorShare*e.Path.RTT(n) }
+	if onLeader <= 0 || !slices.ContainsFunc(e.Members.Nodes, paysRoundTrip) {
+		return f
 	}
-	return f
+	return f.because("reads on a follower add its round trip to the leader: p50 %s", readMedians(e.Latency, e.Members.Nodes)).
+		withAdvice("read from the leader (READ_FROM=leader), or %s", advisorFor(e.Setup).on(RoundTrip))
 }
 
 // slowReads covers what the other rules miss by judging writes.
-func slowReads(v *view) (all []finding) {
-	if v.slow() || v.stalling() {
+func slowReads(e evidence.Evidence) (all []finding) {
+	if e.Slow() || stalling(e) {
 		return nil
 	}
-	for _, n := range append([]int{0}, v.nodes...) {
-		r, normal := v.reads[n], v.normal+v.trip(0, n)+normalTrips*v.trip(v.leader, n)
-		if n == 0 && len(v.reads) > 1 || r.p50 <= normal && r.p99 <= normal+stall+v.worst {
+	readers := e.Members.Nodes
+	if len(e.Latency.Reads) <= 1 { // only the latency of all reads is known, which stands under 0
+		readers = append([]int{0}, readers...)
+	}
+	for _, n := range readers {
+		reads := e.Latency.Reads[n]
+		normal := e.Baseline.NormalP50 + e.Network.RTT(0, n) + evidence.NormalRoundTrips*e.Path.RTT(n)
+		// A read may wait for the slowest write, so only a stall beyond that counts.
+		if reads.P50 <= normal && reads.P99 <= normal+evidence.Stall+e.Latency.Max {
 			continue
 		}
-		f := v.unknown("reads are slow although writes are not")
-		if why, ok := v.handicap(n); ok && n > 0 {
+		f := unknown(e, "reads are slow although writes are not")
+		if why, ok := whyNodeIsSlow(e, n); ok && n > 0 {
 			f = why
 		}
-		f.cost = max(r.p50-normal, tailWeight*r.p99)
-		if f = f.because("some reads take %s, where up to %s is normal", duration(max(r.p50, r.p99)), duration(normal)); n > 0 {
+		f = f.because("some reads take %s, where up to %s is normal", duration(max(reads.P50, reads.P99)), duration(normal))
+		if n > 0 {
+			f = f.because("their p50: %s", readMedians(e.Latency, e.Members.Nodes))
 			f.Nodes = []int{n}
-			f = f.because("their p50: %s", v.readMedians())
 		}
-		all = append(all, f)
+		all = append(all, f.withCost(max(reads.P50-normal, tailWeight*reads.P99)))
 	}
 	return all
 }

@@ -1,125 +1,81 @@
 package diagnosis
 
 import (
-	"cmp"
 	"fmt"
-	"math"
-	"slices"
-	"sort"
 
-	"raftrig/internal/results"
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results/signals"
-	"raftrig/record"
 )
 
-// lagOf is how many entries a node was behind the last leader, whenever both were read.
-func (v *view) lagOf(node, leader int) series {
-	own, ahead := v.whole(signals.Applied, node), v.whole(signals.Applied, leader)
-	if !own.known() || ahead.peak() == 0 { // a server without an index reports 0
-		return v.whole(signals.Lag, node)
-	}
-	at := results.Where(own.at, func(at float64) bool { return at > ahead.at[0]-0.5 && at < ahead.at[len(ahead.at)-1]+0.5 })
-	return series{at, results.Map(at, func(at float64) float64 {
-		if v.interval > 1 { // scrapes are staggered, and interpolating between them takes a burst for lag
-			return max(0, ahead.values[max(0, sort.SearchFloat64s(ahead.at, at+1e-6)-1)]-own.value(at))
-		}
-		return max(0, ahead.value(at)-own.value(at))
-	})}
-}
+// A replica lags if it is farBehind, in seconds, or slightlyBehind and falling back steadily. Empirical.
+const farBehind, slightlyBehind = 1, 2 * evidence.Stall
 
-func (v *view) replicas() (all []record.ReplicaLag) {
-	leader := cmp.Or(v.leaderAt(v.window), v.leader)
-	rate := cmp.Or(max(0, v.whole(signals.Applied, leader).rate()), v.rate*v.writeShare)
-	for _, n := range v.nodes {
-		lag := v.lagOf(n, leader)
-		if n == leader || !v.current(lag) || v.gone(n) {
-			continue
-		}
-		r := record.ReplicaLag{Node: n, Entries: math.Round(lag.last())}
-		r.BehindS = v.lagTime(r, leader, rate)
-		if up := v.whole(signals.Up, n); r.Entries == 0 && up.known() && up.last() == 0 {
-			continue // it was up to date before it fell silent
-		}
-		rises := 0
-		for _, gain := range lag.steps {
-			if gain > 0 {
-				rises++
-			}
-		}
-		if rises >= 3 && 4*rises >= 3*(len(lag.at)-1) && lag.usualRate() > 0.02*rate && lag.increase() > max(fewEntries, stall*rate) {
-			r.GrowthPerS = lag.rate()
-		}
-		all = append(all, r)
-	}
-	return all
-}
-
-// lagTime estimates how long ago the leader applied the first entry that a node lacks, or returns 0.
-// For a few entries, the time that they take at the leader's rate is only the gap between writes.
-// After a burst that time is too long as well, so the last reading in which the leader had not yet
-// applied the entry bounds it.
-func (v *view) lagTime(r record.ReplicaLag, leader int, rate float64) float64 {
-	if r.Entries < fewEntries {
-		return 0
-	}
-	behind := ratio(r.Entries, rate)
-	own, ahead := v.whole(signals.Applied, r.Node), v.whole(signals.Applied, leader)
-	for i, applied := range ahead.values {
-		if own.known() && applied > 0 && applied <= own.last() && ahead.at[i] < own.at[len(own.at)-1] {
-			behind = min(behind, own.at[len(own.at)-1]-ahead.at[i])
-		}
-	}
-	return behind
-}
-
-// fewEntries may separate two nodes merely because they were not read at the same instant.
-const fewEntries = 10
-
-func laggingReplicas(v *view) (all []finding) {
-	for _, r := range v.replicas() {
-		n := r.Node
+// laggingReplicas finds the replicas that do not keep up, and why. The quorum hides them from the clients.
+func laggingReplicas(e evidence.Evidence) (all []finding) {
+	for _, r := range e.Replicas {
+		n, rtt := r.Node, e.Path.RTT(r.Node)
 		// A follower learns of a commit with the next append, and is not to blame for a queue that all share.
-		behind := r.BehindS - 2*v.trip(v.leader, n) - v.p50
-		stuck := r.BehindS == 0 && v.lagOf(n, v.leader).least() >= fewEntries
-		if r.Entries < fewEntries || !stuck && behind < 1 && (r.GrowthPerS == 0 || behind < 2*stall) {
+		behind := r.BehindS - evidence.NormalRoundTrips*rtt - e.Latency.P50
+		// Without writes, a lag has no time.
+		stuck := r.BehindS == 0 && e.Replication.Lag(n, e.Leader).Min() >= evidence.FewEntries
+		lags := stuck || behind >= farBehind || r.GrowthPerS != 0 && behind >= slightlyBehind
+		if r.Entries < evidence.FewEntries || !lags {
 			continue
 		}
-		f := found(LaggingReplica, behind, []int{n}, "%s", lagText(r)).as(aside)
-		rate := v.of(signals.Applied, n).rate()
-		if why, ok := v.handicap(n); ok {
-			f = f.because("%s", why.Summary).fix("%s", v.advised(why).Advice)
-		} else if w, ok := v.fullWindow(rate, v.trip(v.leader, n), v.ack(n)); ok && r.GrowthPerS > 0 {
-			w.Summary += fmt.Sprintf(" of %.0f to node %d", rate+r.GrowthPerS, n)
-			w.cost, w.Nodes, w.standing = f.cost, f.Nodes, aside
-			all = append(all, w)
+		f := found(LaggingReplica, []int{n}, "%s", lagText(r)).withCost(behind).withPriority(sideIssue)
+		rate := e.Focus.Node(signals.Applied, n).Rate()
+		if why, ok := whyNodeIsSlow(e, n); ok {
+			f = f.because("%s", why.Summary).withAdvice("%s", advisorFor(e.Setup).complete(why).Advice)
+		} else if window, full := fullWindow(e.Setup, e.Hosts, rate, rtt, e.Path.AckTime(n)); full && r.GrowthPerS > 0 {
+			window.Summary += fmt.Sprintf(" of %.0f to node %d", rate+r.GrowthPerS, n)
+			window.Nodes = f.Nodes
+			all = append(all, window.withCost(behind).withPriority(sideIssue))
 		}
 		all = append(all, f)
 	}
 	return all
 }
 
-// handicap finds what slows one node, whether or not clients notice.
-func (v *view) handicap(n int) (finding, bool) {
-	f, lasting := v.lastingHandicap(n)
-	stalled := slices.IndexFunc(v.stalls, func(s interruption) bool { return s.node == n && s.lasted >= stall })
-	// A node that is interrupted has entries to apply, and data waiting on its link.
-	if stalled >= 0 && !(lasting && slices.Contains([]string{ServerCPU, DiskThroughput, DiskLatency}, f.Name)) {
-		return v.findingOf(v.stalls[stalled]), true
+// whyNodeIsSlow finds what slows one node, whether or not clients notice. A stall comes before a
+// backlog of entries or data, which it causes, but after a slow CPU or disk, which can cause it.
+func whyNodeIsSlow(e evidence.Evidence, node int) (finding, bool) {
+	if f, ok := slowHardware(e, node); ok {
+		return f, true
 	}
-	return f, lasting
+	if stalls := e.Interruptions.On(node).Lasting(evidence.Stall); len(stalls) > 0 {
+		return interruptionFinding(e, stalls[0]), true
+	}
+	return nodeBacklog(e, node)
 }
 
-func (v *view) lastingHandicap(n int) (finding, bool) {
-	nodes := []int{n}
+// overloaded reports whether a node has a lasting limit, so that it may be too busy to answer.
+func overloaded(e evidence.Evidence, node int) bool {
+	_, slow := slowHardware(e, node)
+	_, behind := nodeBacklog(e, node)
+	return slow || behind
+}
+
+// slowHardware finds a node's CPU or disk at its limit, or a sync that takes longer than its round trip.
+func slowHardware(e evidence.Evidence, node int) (finding, bool) {
+	nodes, sync := []int{node}, e.Disks.SyncTime(node)
 	switch {
-	case v.shortOfCPU(n) || v.outOfCores(n):
-		return found(ServerCPU, 0, nodes, "node %d is at its CPU limit of %.2f cores", n, v.cpu(n)), true
-	case v.diskFull(n):
-		return found(DiskThroughput, 0, nodes, "the disk of node %d is saturated: syncs take %s", n, duration(v.sync(n))), true
-	case v.sync(n) >= max(slowStep, v.trip(v.leader, n)):
-		return found(DiskLatency, 0, nodes, "syncs take %s on node %d", duration(v.sync(n)), n), true
-	case v.unapplied(n) > max(fewEntries, v.rate/2):
-		return found(SlowApply, 0, nodes, "node %d has %.0f committed entries to apply", n, v.unapplied(n)), true
+	case e.CPUs.Denied(node) || e.CPUs.Saturated(node):
+		return found(ServerCPU, nodes, "node %d is at its CPU limit of %.2f cores", node, e.CPUs.Used(node)), true
+	case e.Disks.Saturated(node):
+		return found(DiskThroughput, nodes, "the disk of node %d is saturated: syncs take %s", node, duration(sync)), true
+	case sync >= max(evidence.SlowStep, e.Path.RTT(node)):
+		return found(DiskLatency, nodes, "syncs take %s on node %d", duration(sync), node), true
 	}
-	return v.linkLimit(v.leader, n)
+	return finding{}, false
+}
+
+// longApplyBacklog is in seconds of the load. Empirical.
+const longApplyBacklog = 0.5
+
+// nodeBacklog finds entries that wait for a node's state machine, or for the leader's connection to it.
+func nodeBacklog(e evidence.Evidence, node int) (finding, bool) {
+	if waiting := e.Replication.Unapplied(node); waiting > max(evidence.FewEntries, longApplyBacklog*e.Load.Rate) {
+		return found(SlowApply, []int{node}, "node %d has %.0f committed entries to apply", node, waiting), true
+	}
+	return linkFinding(e.Network.Connection(e.Leader, node), advisorFor(e.Setup))
 }

@@ -1,8 +1,8 @@
 package diagnosis
 
 import (
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results"
-	"raftrig/internal/results/signals"
 )
 
 const (
@@ -10,28 +10,31 @@ const (
 	adviceResends = "resent-appends"
 	// entryOverhead allows for an entry's key and header, in bytes.
 	entryOverhead = 64
-	// headerPerReply allows for the header of an append, in multiples of the bytes of its reply.
+	// headerPerReply allows for the header of an append, in multiples of the bytes of its reply. Empirical.
 	headerPerReply = 5
+	// resendFactor times the bytes that the load needs mean that each entry is sent more than twice.
+	resendFactor = 2
+	// minResentFollowers must get too much, because a single one may be catching up.
+	minResentFollowers = 2
 )
 
-// resentAppends finds a leader that sends its followers at least twice what the load needs,
-// although TCP loses nothing. An existing cluster may have other clients, which would explain that.
-func resentAppends(v *view) []finding {
-	needed := max(v.offered, v.rate) * (v.size + entryOverhead)
-	if v.advice(adviceResends) == "" || v.existing || needed == 0 {
+// resentAppends finds a leader that sends its followers far more than the load needs, although TCP
+// loses nothing. An existing cluster may have other clients, which would explain that.
+func resentAppends(e evidence.Evidence) []finding {
+	needed := max(e.Load.Offered, e.Load.Rate) * (e.Load.MeanSize + entryOverhead)
+	if e.Setup.Existing || needed == 0 || advisorFor(e.Setup).on(adviceResends) == "" {
 		return nil
 	}
-	sent := func(from, to int) float64 { return v.link(signals.SentBytes, from, to).rate() }
-	nodes := results.Where(v.followers(), func(n int) bool {
-		replies := sent(n, v.leader)
-		return replies > 0 && sent(v.leader, n)-headerPerReply*replies > 2*needed && v.loss(v.leader, n) < 0.005
+	nodes := results.Where(e.Path.Followers(), func(n int) bool {
+		appends, replyBytes := e.Network.Connection(e.Leader, n), e.Network.Connection(n, e.Leader).Sent.Rate()
+		entryBytes := appends.Sent.Rate() - headerPerReply*replyBytes
+		return replyBytes > 0 && entryBytes > resendFactor*needed && appends.Loss() < nearLoss
 	})
-	// A single follower that gets more may be catching up.
-	if len(nodes) < 2 || !v.needs(nodes) {
+	if len(nodes) < minResentFollowers || !e.DependsOn(nodes) {
 		return nil
 	}
-	n := nodes[0]
-	f := found(ReplicationWindow, tailWeight*v.worst, nodes, "the leader sends the same entries repeatedly, probably because followers reject appends that arrive out of order").
-		because("it sends node %d %s/s where the load needs about %s/s, and TCP retransmits only %.2f%%", n, size(sent(v.leader, n)), size(needed), 100*v.loss(v.leader, n))
-	return []finding{f.about(adviceResends)}
+	c := e.Network.Connection(e.Leader, nodes[0])
+	return only(found(ReplicationWindow, nodes, "the leader sends the same entries repeatedly, probably because followers reject appends that arrive out of order").
+		because("it sends node %d %s/s where the load needs about %s/s, and TCP retransmits only %.2f%%", c.To, size(c.Sent.Rate()), size(needed), 100*c.Loss()).
+		withTopic(adviceResends).withCost(tailWeight * e.Latency.Max))
 }

@@ -3,12 +3,11 @@ package diagnosis
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
+	"raftrig/internal/analysis/diagnosis/evidence"
 	"raftrig/internal/results"
 	"raftrig/internal/text/display"
-	"raftrig/internal/text/listing"
 	"raftrig/record"
 )
 
@@ -77,7 +76,7 @@ func linesOf(d *record.Diagnosis, brief bool) (lines []line) {
 		if i > 0 {
 			label, below = "also", detail
 		}
-		if i >= 3 {
+		if i >= essentialCauses {
 			rank, below = useful, minutiae
 		}
 		add(rank, label, c.Name+": "+c.Summary)
@@ -119,6 +118,9 @@ func linesOf(d *record.Diagnosis, brief bool) (lines []line) {
 	return lines
 }
 
+// essentialCauses are never left out.
+const essentialCauses = 3
+
 // maxElections are printed. The record has all.
 const maxElections = 10
 
@@ -159,49 +161,11 @@ func lagText(r record.ReplicaLag) string {
 	case 1:
 		text = fmt.Sprintf("node %d is 1 entry behind", r.Node)
 	}
-	if r.BehindS > 0 && r.Entries >= fewEntries { // older records have a time for fewer
+	if r.BehindS > 0 && r.Entries >= evidence.FewEntries { // older records have a time for fewer
 		text += " (" + duration(r.BehindS) + ")"
 	}
 	if r.GrowthPerS > 0 {
 		text += fmt.Sprintf(", growing by %.0f/s", r.GrowthPerS)
 	}
 	return text
-}
-
-func duration(s float64) string { return scaled(1e6*s, "us", "ms", "s") }
-func size(bytes float64) string { return scaled(bytes, "B", "kB", "MB", "GB") }
-
-// percent formats a part of a whole. A counter that grows only when an operation ends, or is read
-// a little after its clock, can exceed the time between its readings.
-func percent(share float64) string { return fmt.Sprintf("%.0f%%", 100*min(1, share)) }
-
-// scaled prints three digits, in units that are a thousand apart.
-func scaled(x float64, units ...string) string {
-	for ; x >= 999.5; x, units = x/1000, units[1:] {
-		if len(units) == 1 {
-			return fmt.Sprintf("%.0f %s", x, units[0])
-		}
-	}
-	return fmt.Sprintf("%.3g %s", x, units[0])
-}
-
-func named(nodes []int) string {
-	switch {
-	case len(nodes) != 1:
-		return "nodes " + listing.Join(nodes, ", ")
-	case nodes[0] == 0:
-		return "the client"
-	}
-	return "node " + strconv.Itoa(nodes[0])
-}
-
-// byNode lists the times that are known.
-func byNode(nodes []int, time func(int) float64) string {
-	var parts []string
-	for _, n := range nodes {
-		if t := time(n); t > 0 {
-			parts = append(parts, fmt.Sprintf("%s (node %d)", duration(t), n))
-		}
-	}
-	return strings.Join(parts, ", ")
 }
