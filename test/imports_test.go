@@ -116,6 +116,46 @@ func TestImportOrder(t *testing.T) {
 	}
 }
 
+// features are the packages that the report page must not depend on. They hand it tables and charts as data.
+var features = []string{
+	"internal/study", "internal/analysis/predict", "internal/analysis/ratesearch", "internal/analysis/sizing", "internal/analysis/tuning",
+}
+
+// The rule covers the packages below internal/report, and whatever they import in turn.
+func TestReportImportsNoFeature(t *testing.T) {
+	readsRepository(t)
+	imports := map[string][]string{}
+	for _, file := range sourceFiles(t) {
+		for _, spec := range parseImports(t, file).Imports {
+			if imported, own := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), "raftrig/"); own {
+				imports[path.Dir(file)] = append(imports[path.Dir(file)], imported)
+			}
+		}
+	}
+	within := func(dir, folder string) bool { return strings.HasPrefix(dir+"/", folder+"/") }
+	visited := map[string]bool{}
+	var visit func(chain ...string)
+	visit = func(chain ...string) {
+		dir := chain[len(chain)-1]
+		if slices.ContainsFunc(features, func(feature string) bool { return within(dir, feature) }) {
+			t.Errorf("%s: hand the page a saved table or chart instead, or extend report.Features", strings.Join(chain, " imports "))
+		} else if !visited[dir] {
+			visited[dir] = true
+			for _, imported := range imports[dir] {
+				visit(append(slices.Clone(chain), imported)...)
+			}
+		}
+	}
+	for dir := range imports {
+		if within(dir, "internal/report") {
+			visit(dir)
+		}
+	}
+	if !visited["internal/results/table"] {
+		t.Error("the walk from internal/report did not reach internal/results/table")
+	}
+}
+
 // inSignatures are public because the listed packages take or return their types.
 var inSignatures = []string{"gateway/gatewaypb", "gateway/kv", "record/requests", "loadgen/clienttest", "loadgen/conformance"}
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"raftrig/internal/analysis/sizing"
-	"raftrig/internal/report/sizes"
+	"raftrig/internal/study/size"
 	"raftrig/internal/system/capability"
 	"raftrig/internal/testkit/noise"
 	"raftrig/record"
@@ -26,7 +26,7 @@ func TestSizing(t *testing.T) {
 	cmd.Dir, cmd.Env, cmd.Stderr = r.dir, slices.Concat(os.Environ(), r.env), &notes
 	out, _ := cmd.Output()
 	var result struct {
-		sizes.Report
+		size.Report
 		Chart string
 		Runs  map[string][]struct{ Record string }
 	}

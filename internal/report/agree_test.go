@@ -18,14 +18,14 @@ import (
 func TestPageAgreesWithTables(t *testing.T) {
 	short.Skip(t, "it reads every published record")
 	const dir = "../../figures"
-	r, err := Open(t.Context(), nil, Options{Published: dir})
+	r, err := Open(t.Context(), nil, Options{Features: features, Published: dir})
 	if err != nil || r.Notes != nil {
 		t.Fatal(err, r.Notes)
 	}
 	if drawn, err := os.ReadFile(dir + "/knees.svg"); err != nil || r.Published.Sweeps == nil {
 		t.Fatal("no curves: ", err)
 	} else if labels := regexp.MustCompile(`>\w+: [^<]*k/s[^<]*<`).FindAllString(string(drawn), -1); labels == nil ||
-		slices.ContainsFunc(labels, func(label string) bool { return !strings.Contains(string(r.Published.Sweeps.Charts[0]), label) }) {
+		slices.ContainsFunc(labels, func(label string) bool { return !strings.Contains(string(r.Published.Sweeps.Drawings[0]), label) }) {
 		t.Errorf("the README's chart has %q, and the page: %s", labels, r.Published.Sweeps.Answer)
 	}
 	// shown has the texts in a product's rows, by conditions, settings, product and column.
@@ -35,8 +35,8 @@ func TestPageAgreesWithTables(t *testing.T) {
 			for _, class := range b.Classes {
 				for _, row := range class.Rows {
 					for i, e := range row.Entries {
-						k := strings.Join([]string{c.Name, b.runs[0].profile() + ", " + b.place["durable"], row.Product, b.Columns[i].Head + " " + b.Columns[i].Load}, "; ")
-						number, _, _ := strings.Cut(e.Text, "\u00a0")
+						k := strings.Join([]string{c.Name, b.runs[0].profile() + ", " + b.place["durable"], row.Product, b.Columns[i].Heading + " " + b.Columns[i].Load}, "; ")
+						number, _, _ := strings.Cut(e.Text(), "\u00a0")
 						shown[k] = append(shown[k], number)
 					}
 				}
@@ -96,7 +96,7 @@ func TestPageAgreesWithTables(t *testing.T) {
 				}
 			}
 		}
-		if seconds, spread, ok := strings.Cut(p.FailoverCell(), " s ("); ok && tuned[p.Product][openingPreset].All != nil {
+		if seconds, spread, ok := strings.Cut(p.FailoverCell().String(), " s ("); ok && tuned[p.Product][openingPreset].All != nil {
 			if strings.Contains(spread, " or more") { // the table marks a bound in its range
 				seconds = "at least " + seconds
 			}

@@ -187,7 +187,7 @@ func (b *board) row(runs []*run, violated map[string]bool) *boardRow {
 	if violated[runs[0].build()] {
 		row.Version, row.Notes = runs[0].version(), []string{"safety violation: this build gets no figures"}
 		for range b.Columns {
-			row.Entries = append(row.Entries, &entry{Text: "-", from: runs[0]})
+			row.Entries = append(row.Entries, &entry{from: runs[0]})
 		}
 		return row
 	}
@@ -196,7 +196,7 @@ func (b *board) row(runs []*run, violated map[string]bool) *boardRow {
 	for _, c := range b.Columns {
 		e := c.entry(runs)
 		measured = measured || e != nil && c != b.failover
-		row.Entries = append(row.Entries, cmp.Or(e, &entry{Text: "not measured"}))
+		row.Entries = append(row.Entries, cmp.Or(e, &entry{missing: "not measured"}))
 		if e != nil && (row.Version == "" || row.Version == unknownVersion || c == b.p50) {
 			row.Version = e.from.version()
 		}
@@ -224,12 +224,12 @@ func (b *board) row(runs []*run, violated map[string]bool) *boardRow {
 	return row
 }
 
-// nameOf returns a column's head, with its load if another has the same.
+// nameOf returns a column's heading, with its load if another has the same.
 func (b *board) nameOf(c *boardColumn) string {
-	if slices.ContainsFunc(b.Columns, func(o *boardColumn) bool { return o != c && o.Head == c.Head }) {
-		return c.Head + " " + c.Load
+	if slices.ContainsFunc(b.Columns, func(o *boardColumn) bool { return o != c && o.Heading == c.Heading }) {
+		return c.Heading + " " + c.Load
 	}
-	return c.Head
+	return c.Heading
 }
 
 // describe sets the caption.

@@ -54,7 +54,7 @@ func comparisonOf(product string, p conditions.Preset, repeat uint64, aboveUS fl
 
 func withPublished(t *testing.T, figures string, paths ...string) *Report {
 	t.Helper()
-	r, err := Open(t.Context(), paths, Options{Published: figures})
+	r, err := Open(t.Context(), paths, Options{Features: features, Published: figures})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func opening(r *Report) *board {
 func describe(b *board, head string) string {
 	column := -1
 	for i, c := range b.Columns {
-		if c.Head == head {
+		if c.Heading == head {
 			column = i
 		}
 	}
@@ -82,7 +82,7 @@ func describe(b *board, head string) string {
 		var rows []string
 		for _, row := range class.Rows {
 			e := row.Entries[column]
-			if rows = append(rows, row.Product+" "+e.Text); e.Place > 0 {
+			if rows = append(rows, row.Product+" "+e.Text()); e.Place > 0 {
 				rows[len(rows)-1] += " " + e.Standing()
 			}
 		}
@@ -171,7 +171,7 @@ func TestBoardsPoolNothingUnlike(t *testing.T) {
 	if got := []string{boards[1].Settings, boards[2].Settings}; !slices.Equal(got, []string{"tuned, synced, cores allowed 1", "stock, synced"}) {
 		t.Errorf("settings %q", got)
 	}
-	if row := boards[0].Classes[0].Rows[0]; row.Version != "v1.2.3" || row.Entries[1].Spread != "24 to 30, 3 of 4 runs" {
+	if row := boards[0].Classes[0].Rows[0]; row.Version != "v1.2.3" || row.Entries[1].Spread.String() != "24 to 30, 3 of 4 runs" {
 		t.Errorf("version %q, spread %q", row.Version, row.Entries[1].Spread)
 	}
 	if rows := r.Published.Failovers().Rows; len(rows) != 4 || r.Comparison.Failovers() != nil {
@@ -203,7 +203,7 @@ func TestBoardsPoolNothingUnlike(t *testing.T) {
 func TestBoardColumns(t *testing.T) {
 	heads := func(b *board) (all []string) {
 		for _, c := range b.Columns {
-			all = append(all, c.Head+" "+c.Load)
+			all = append(all, c.Heading+" "+c.Load)
 		}
 		return all
 	}
@@ -235,7 +235,7 @@ func TestDamagedFigures(t *testing.T) {
 	if r := withPublished(t, figures); len(r.Runs) != 1 || len(r.Notes) != 3 || r.Calculator != nil || !strings.Contains(html(t, r), "3 files could not be read") {
 		t.Errorf("%d runs, notes %q", len(r.Runs), r.Notes)
 	}
-	if _, err := Open(t.Context(), nil, Options{Published: filepath.Join(figures, "none")}); err == nil {
+	if _, err := Open(t.Context(), nil, Options{Features: features, Published: filepath.Join(figures, "none")}); err == nil {
 		t.Error("a folder that is missing is no error")
 	}
 }

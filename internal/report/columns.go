@@ -6,10 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/analysis/figures"
-	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/plural"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -17,7 +16,9 @@ import (
 
 // boardColumn is one kind of figure in a board.
 type boardColumn struct {
-	Head, Load string
+	table.Figure
+	// Load follows its heading.
+	Load string
 	results.Scoring
 	// Ranked is set if any of its entries has a place.
 	Ranked bool
@@ -96,11 +97,12 @@ func (b *board) addLatencies() {
 		}
 	}
 	column := func(q results.Requests, l load, rank float64, minRepeats int) *boardColumn {
+		f := table.Percentile(q, rank).In(table.Milliseconds.Suffixed("\u00a0ms"))
 		return &boardColumn{
-			Head: percentileHead(q, rank), requests: q, Load: "at " + ladder.FormatRate(l.rate) + "/s", Scoring: results.Scoring{Tie: results.LatencyTie, MinRepeats: minRepeats},
+			Figure: f, requests: q, Load: "at " + ladder.FormatRate(l.rate) + "/s", Scoring: scoring(f, results.LatencyTie, minRepeats),
 			entry: func(runs []*run) *entry {
 				e, alike := newestAlike(where(runs, func(x *run) bool { return open(x) && x.load() == l }), noneApart)
-				return e.show(q.Latency(rank, results.Valid(alike)...), figures.Milliseconds, "\u00a0ms", len(alike))
+				return e.show(f.Measure(results.Valid(alike)...), len(alike))
 			},
 		}
 	}
@@ -123,8 +125,9 @@ func (b *board) addLatencies() {
 	b.rate, b.Order = main, b.p50
 }
 
-func percentileHead(q results.Requests, rank float64) string {
-	return strings.TrimPrefix(fmt.Sprint(q, " p", rank), string(results.All)+" ")
+// scoring ranks a figure in its direction. Values within the factor tie share a place.
+func scoring(f table.Figure, tie float64, minRepeats int) results.Scoring {
+	return results.Scoring{Tie: tie, HigherIsBetter: f.Better == table.Higher, MinRepeats: minRepeats}
 }
 
 // newestAlike returns the runs of the newest build and settings that have a VALID one, and an
@@ -149,7 +152,7 @@ func newestAlike(runs []*run, apart func(*run) string) (*entry, []*record.Run) {
 		e.noteIf(slices.ContainsFunc(valid, func(x *run) bool { return x.Rec.Cluster.RemoteLeader() != nil }), "leader in another zone")
 		return e, records(alike)
 	}
-	return &entry{Text: "INVALID", from: runs[0]}, nil
+	return &entry{missing: "INVALID", from: runs[0]}, nil
 }
 
 func fullRuns(runs []*run) []*run { return where(runs, func(x *run) bool { return !x.quick() }) }
@@ -162,23 +165,30 @@ func (e *entry) noteIf(applies bool, note string) {
 	}
 }
 
-// show sets the value and its texts, unless the entry is nil or has a text. made counts the attempts at a sample.
-func (e *entry) show(v results.Value, format func(float64) string, unit string, made int) *entry {
-	if e == nil || e.Text != "" {
+// show sets the value and its spread, unless the entry is nil or says why it has none. made counts the attempts at a sample.
+func (e *entry) show(v table.Value, made int) *entry {
+	if e == nil || e.missing != "" {
 		return e
 	}
-	e.Value, e.Text = v, v.Format(func(x float64) string { return format(x) + unit })
+	e.figure, e.Value = v.Figure, v.Value
 	e.noteIf(v.Bound == results.AtMost, "an upper bound, because the host was saturated or the client stalled")
-	if n := len(v.Samples); n > 0 {
-		if e.Spread = plural.Count(n, "run"); made > n {
-			e.Spread = fmt.Sprintf("%d of %d runs", n, made)
-		}
-		if n > 1 {
-			e.Spread = format(v.Low()) + " to " + format(v.High()) + ", " + e.Spread
-		}
+	n := len(v.Samples)
+	if n == 0 {
+		return e
+	}
+	runs := plural.Count(n, "run")
+	if made > n {
+		runs = fmt.Sprintf("%d of %d runs", n, made)
+	}
+	e.Spread = table.Plain(runs)
+	if n > 1 {
+		e.Spread = table.Join(", ", rangeOf(v), e.Spread)
 	}
 	return e
 }
+
+// rangeOf leaves out the unit, which the median has.
+func rangeOf(v table.Value) table.Cell { return v.In(v.Figure.Format.Suffixed("")).Range(" to ") }
 
 // searching returns the runs with which raftrig compare has looked for a ceiling. A small load is
 // one of them only if the product's search had stepped down to it.
@@ -201,10 +211,10 @@ func (b *board) addCeiling() {
 	if len(searching) == 0 {
 		return
 	}
-	c := &boardColumn{Head: "ceiling", Load: "closed loop", Scoring: results.Scoring{Tie: results.RateTie, HigherIsBetter: true}, entry: func(runs []*run) *entry {
+	c := &boardColumn{Figure: table.Ceiling, Load: "closed loop", Scoring: scoring(table.Ceiling, results.RateTie, 0), entry: func(runs []*run) *entry {
 		e, alike := newestAlike(where(runs, func(x *run) bool { return searching[x] }), noneApart)
 		c := results.CeilingOf(alike, results.StepOf)
-		return e.show(c.Value, figures.Rate, "/s", c.Searches)
+		return e.show(table.Ceiling.With(c.Value), c.Searches)
 	}}
 	b.Columns, b.Order = append(b.Columns, c), cmp.Or(b.Order, c)
 }
@@ -216,26 +226,22 @@ func (b *board) addThroughput() {
 	if len(loads) == 0 {
 		return
 	}
-	column := func(head, under string, s results.Scoring, of func(...*record.Run) results.Value, format func(float64) string, unit string) *boardColumn {
-		return &boardColumn{Head: head, Load: under, Scoring: s, entry: func(runs []*run) *entry {
+	column := func(f table.Figure, load string) *boardColumn {
+		return &boardColumn{Figure: f, Load: load, Scoring: scoring(f, results.RateTie, 0), entry: func(runs []*run) *entry {
 			e, alike := newestAlike(where(runs, func(x *run) bool { return x.load() == loads[0] }), func(x *run) string { return fmt.Sprint(x.Rec.Knobs.MeasureS) })
-			return e.show(of(results.Valid(alike)...), format, unit, len(alike))
+			return e.show(f.Measure(results.Valid(alike)...), len(alike))
 		}}
 	}
-	cost, speed := results.Scoring{Tie: results.RateTie}, results.Scoring{Tie: results.RateTie, HigherIsBetter: true}
+	cpuTime := table.Format{Decimals: 1, Suffix: "\u00a0µs"}
+	throughput := column(table.Throughput.In(table.Format{Notation: table.ShortRate, Suffix: "/s"}), fmt.Sprint(loads[0].threads, " outstanding"))
+	leader, follower := column(table.LeaderCPU.In(cpuTime), "per request"), column(table.FollowerCPU.In(cpuTime), "per request")
 	if b.runs[0].sharesHost() {
-		speed = results.Scoring{}
-	}
-	throughput := column("throughput", fmt.Sprint(loads[0].threads, " outstanding"), speed, results.Throughput, figures.ShortRate, "/s")
-	leader := column("leader CPU", "per request", cost, results.LeaderCPU, tenths, "\u00a0µs")
-	follower := column("follower CPU", "per request", cost, results.FollowerCPU, tenths, "\u00a0µs")
-	if speed.Tie > 0 {
+		throughput.Scoring = results.Scoring{}
+	} else {
 		b.Order = cmp.Or(b.Order, throughput)
 	}
 	b.Columns, b.Order = append(b.Columns, throughput, leader, follower), cmp.Or(b.Order, leader)
 }
-
-func tenths(v float64) string { return fmt.Sprintf("%.1f", v) }
 
 // sharesHost reports whether the nodes and the client competed for one host's cores. The rates
 // of such runs follow the host's state, and rank nothing.
@@ -258,7 +264,8 @@ func (b *board) addConfirmedRate() {
 	if slo == "" {
 		return
 	}
-	b.Columns = append(b.Columns, &boardColumn{Head: "confirmed rate", Load: "at " + slo, entry: func(runs []*run) (e *entry) {
+	f := table.ConfirmedRate.In(table.ConfirmedRate.Format.Suffixed("/s"))
+	b.Columns = append(b.Columns, &boardColumn{Figure: f, Load: "at " + slo, entry: func(runs []*run) (e *entry) {
 		for _, x := range slices.Concat(fullRuns(runs), where(runs, (*run).quick)) {
 			i := slices.IndexFunc(rates, func(row *rateRow) bool { return row.run == x && row.slo() == slo })
 			if i < 0 {
@@ -267,10 +274,12 @@ func (b *board) addConfirmedRate() {
 			if row := rates[i]; row.Rate > 0 {
 				e = &entry{from: x}
 				e.noteIf(x.quick(), "quick")
-				e.show(results.Value{Samples: []float64{float64(row.Rate)}, Bound: results.AtLeast.If(row.AtLeast != ""), Cold: row.P50.Cold}, chart.FormatRate, "/s", 1).Spread = row.Note
+				rate := f.With(row.Confirmed.Value()).From(row.P50.Runs...)
+				rate.Cold = row.P50.Cold
+				e.show(rate, 1).Spread = table.Plain(row.Note)
 				return e
 			}
-			e = cmp.Or(e, &entry{Text: "not confirmed", from: x})
+			e = cmp.Or(e, &entry{missing: "not confirmed", from: x})
 		}
 		return e
 	}})
@@ -291,7 +300,7 @@ func (b *board) addFailover(all []crashSet) {
 		slices.SortStableFunc(sets, func(a, b crashSet) int { return cmp.Compare(b.profile(), a.profile()) }) // a plain profile before a modified one
 		usual := slices.MaxFunc(rank.GroupBy(sets, crashSet.durability), func(a, b []crashSet) int { return cmp.Compare(len(a), len(b)) })[0]
 		b.failoverText = fmt.Sprintf(" Failover is from separate runs (%s, %s).", usual.conditionsName(), usual.durability())
-		c := &boardColumn{Head: "failover", Load: "leader crash", Scoring: results.Scoring{Tie: results.LatencyTie}, entry: func(runs []*run) *entry {
+		c := &boardColumn{Figure: table.Failover, Load: "leader crash", Scoring: scoring(table.Failover, results.LatencyTie, 0), entry: func(runs []*run) *entry {
 			var e *entry
 			for _, s := range sets {
 				if s.isOf(runs[0]) && (e == nil || !e.Known() && s.enough()) {
@@ -312,13 +321,13 @@ func (b *board) addFailover(all []crashSet) {
 func (s crashSet) entry() *entry {
 	e := &entry{from: s.run}
 	if !s.enough() {
-		e.Text, e.Spread = "too few crashes", fmt.Sprintf("%d of %d", len(s.outage.Samples), results.MinCrashes)
+		e.missing, e.Spread = "too few crashes", table.Plain(fmt.Sprintf("%d of %d", len(s.outage.Samples), results.MinCrashes))
 		return e
 	}
-	e.show(s.outage.Value, tenths, "\u00a0s", 0)
-	e.Spread, _, _ = strings.Cut(e.Spread, ",")
+	v := table.Failover.In(table.Failover.Format.Suffixed("\u00a0s")).With(s.outage.Value)
+	e.show(v, 0).Spread = rangeOf(v)
 	if s.timeout() != "" {
-		e.Spread += ", timeout " + s.timeout()
+		e.Spread = e.Spread.Then(", timeout " + s.timeout())
 	}
 	return e
 }

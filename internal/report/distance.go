@@ -121,7 +121,7 @@ func distanceChart(title string, points []distancePoint, aboveFloor bool) chart.
 		c := &p.Curves[len(p.Curves)-1]
 		c.Points = append(c.Points, chart.Point{
 			X: at.rttMS, Y: y, Low: at.Low() - base, High: at.High() - base, Hollow: !at.IsExact(),
-			Tip: fmt.Sprintf("%s at a round trip of %s ms: p50 %s (%s), floor %s ms", at.product, digits(at.rttMS, 3), at.Text, at.Spread, figures.Milliseconds(at.FloorUS)),
+			Tip: fmt.Sprintf("%s at a round trip of %s ms: p50 %s (%s), floor %s ms", at.product, digits(at.rttMS, 3), at.Text(), at.Spread, figures.Milliseconds(at.FloorUS)),
 		})
 	}
 	marks := slices.Sorted(maps.Keys(floors))

@@ -2,12 +2,13 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/profile"
+	"raftrig/internal/results/table"
 	"raftrig/record"
 )
 
@@ -50,7 +51,7 @@ func crashSets(runs []*run, violated map[string]bool) (all []crashSet) {
 
 // Failovers is a table of the time without service after a leader crash. It has every setup, so
 // it ranks nothing. Too few crashes get a row only if the product has no figure.
-func (c *comparison) Failovers() *table {
+func (c *comparison) Failovers() *barTable {
 	sets := slices.Clone(c.crashes)
 	if len(sets) == 0 {
 		return nil
@@ -58,14 +59,14 @@ func (c *comparison) Failovers() *table {
 	slices.SortStableFunc(sets, func(a, b crashSet) int {
 		return cmp.Or(cmp.Compare(a.class().Division, b.class().Division), cmp.Compare(a.Product, b.Product), cmp.Compare(b.profile(), a.profile()))
 	})
-	t := &table{Head: []string{"unavailable", "election", "crashes", "timeout"}}
+	t := &barTable{Head: []string{"unavailable", "election", "crashes", "timeout"}}
 	for _, s := range sets {
 		if !s.enough() && slices.ContainsFunc(sets, func(o crashSet) bool {
 			return o.enough() && o.Product == s.Product && o.baseProfile() == s.baseProfile()
 		}) {
 			continue
 		}
-		t.Rows = append(t.Rows, tableRow{
+		t.Rows = append(t.Rows, barRow{
 			Label: s.Product + ", " + s.profile(), Colour: s.Colour, Link: s.Link, Cells: s.cells(),
 			More: s.setup(),
 		})
@@ -89,11 +90,14 @@ func (r *run) service() (facts []string) {
 	return facts
 }
 
-func (s crashSet) cells() []cell {
-	cells := []cell{{Text: "too few crashes"}, {Text: "-"}, {Text: fmt.Sprint(len(s.outage.Samples))}, {Text: cmp.Or(s.timeout(), "-")}}
-	for i, v := range []results.Value{s.outage.Value, s.outage.Election} {
+func (s crashSet) cells() []barCell {
+	cells := []barCell{
+		{Main: table.Plain("too few crashes")}, {Main: table.Unknown()},
+		{Main: table.Plain(strconv.Itoa(len(s.outage.Samples)))}, {Main: table.Plain(cmp.Or(s.timeout(), "-"))},
+	}
+	for i, v := range []table.Value{table.Failover.With(s.outage.Value), table.Election.With(s.outage.Election)} {
 		if s.enough() && v.Known() {
-			cells[i] = cell{Text: v.Format(func(s float64) string { return tenths(s) + " s" }), More: fmt.Sprintf("%.1f to %.1f s", v.Low(), v.High())}
+			cells[i] = barCell{Main: table.Cell{v}, More: rangeOf(v).Then(" s")}
 		}
 	}
 	return cells

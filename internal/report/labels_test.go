@@ -51,7 +51,7 @@ func TestCostsWithReadsAndWithoutADisk(t *testing.T) {
 	}
 	costs := opening(r).Costs()[0]
 	for head, want := range map[string]string{"written to disk": "-", "packets per request": "4.00"} {
-		if i := slices.Index(costs.Head, head); i < 0 || costs.Rows[0].Cells[i].Text != want {
+		if i := slices.Index(costs.Head, head); i < 0 || costs.Rows[0].Cells[i].Main.String() != want {
 			t.Errorf("%s is not %s: %q %+v", head, want, costs.Head, costs.Rows[0].Cells)
 		}
 	}

@@ -8,8 +8,9 @@ import (
 	"raftrig/sweep/ladder"
 )
 
-// Options of a report. The zero value has the defaults.
+// Options of a report. Only Features is required.
 type Options struct {
+	Features Features
 	// Private keeps the names, addresses and paths of hosts.
 	Private bool
 	// Limits decide whether a run sustained its rate; only Achieved and Drops are used.

@@ -10,7 +10,7 @@ import (
 
 func TestChosenDistribution(t *testing.T) {
 	const chosen = "../../figures/etcd/memory-2.json.gz"
-	r, err := Open(t.Context(), []string{"../../figures/etcd/memory-1.json.gz"}, Options{Distributions: []string{chosen}})
+	r, err := Open(t.Context(), []string{"../../figures/etcd/memory-1.json.gz"}, Options{Features: features, Distributions: []string{chosen}})
 	if err != nil || len(r.Runs) != 2 {
 		t.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func TestInterruptedSiteIsWrittenAgain(t *testing.T) {
 	for _, interrupt := range []bool{true, false} {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		r, err := Open(ctx, []string{"../../record/testdata/run.json"}, Options{})
+		r, err := Open(ctx, []string{"../../record/testdata/run.json"}, Options{Features: features})
 		if err != nil {
 			t.Fatal(err)
 		}

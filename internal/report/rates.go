@@ -7,11 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/analysis/ratesearch"
-	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/results/rank"
+	"raftrig/internal/results/table"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -81,7 +80,7 @@ func (r *Report) confirmedRates() (rows []*rateRow) {
 			return x.Mode == "open" && !x.Faults() && !x.ramp() && !x.unfinished() && x.slo() != ""
 		})
 		for _, same := range rank.GroupBy(runs, func(x *run) [2]string { return [2]string{x.Label, x.slo()} }) {
-			rows = append(rows, newestRate(repeats(same, (*run).slo), violated))
+			rows = append(rows, newestRate(repeats(same, (*run).slo), violated, r.options.Features.ReviewRate))
 		}
 	}
 	slices.SortFunc(rows, func(a, b *rateRow) int {
@@ -91,7 +90,7 @@ func (r *Report) confirmedRates() (rows []*rateRow) {
 }
 
 // newestRate returns the rate of the newest build that has one.
-func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
+func newestRate(builds [][]*run, violated map[string]bool, review func([]*record.Run) results.RateReview) *rateRow {
 	newest := builds[0][0]
 	if violated[newest.build()] {
 		return &rateRow{run: newest, Note: "safety violation"}
@@ -100,13 +99,12 @@ func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
 	for i, runs := range builds {
 		runs = slices.Clone(runs)
 		slices.SortStableFunc(runs, func(a, b *run) int { return a.Rec.Started.Compare(b.Rec.Started) })
-		trials := results.Map(records(runs), ratesearch.Classify)
-		row := &rateRow{run: builds[i][0], Confirmed: ratesearch.Confirm(trials, results.MinWindow)}
-		row.Doubt = doubt(trials, row.LowestFailed)
+		found := review(records(runs))
+		row := &rateRow{run: builds[i][0], Confirmed: found.Confirmed, Doubt: found.Doubt}
 		if i == 0 {
-			unconfirmed.LowestFailed, unconfirmed.Doubt, unconfirmed.Note = row.LowestFailed, row.Doubt, candidate(trials)
+			unconfirmed.LowestFailed, unconfirmed.Doubt, unconfirmed.Note = row.LowestFailed, row.Doubt, found.Candidate
 		}
-		if row.Rate > 0 && ratesearch.Disputed(trials, row.Rate, results.MinWindow) {
+		if found.Disputed {
 			if i == 0 {
 				unconfirmed.Note = "a run at half the candidate rate, " + ladder.FormatRate(row.Rate/2) + ", missed the SLO"
 			}
@@ -115,12 +113,7 @@ func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
 		if row.Rate == 0 || violated[row.build()] {
 			continue
 		}
-		var at []*run
-		for j, t := range trials {
-			if t.Rate == row.Rate && t.Outcome == ratesearch.Met && t.Window >= results.MinWindow {
-				at = append(at, runs[j])
-			}
-		}
+		at := results.Map(found.Confirming, func(j int) *run { return runs[j] })
 		met := records(at)
 		row.met, row.P50 = met, results.Latency(50, met...)
 		row.LeaderCPU, row.FollowerCPU = results.LeaderCPU(met...), results.FollowerCPU(met...)
@@ -141,63 +134,26 @@ func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
 	return unconfirmed
 }
 
-// candidate describes what runs that confirm nothing do show.
-func candidate(trials []ratesearch.Trial) string {
-	var highest int64
-	for _, t := range trials {
-		if t.Outcome == ratesearch.Met {
-			highest = max(highest, t.Rate)
-		}
-	}
-	if highest == 0 {
-		return "no VALID run met the SLO"
-	}
-	return "candidate: a run met the SLO at " + ladder.FormatRate(ratesearch.RoundDown(float64(highest)))
-}
-
-// doubt names the lowest rate below failed at which a run missed the SLO without counting as a failure,
-// or else says that the rig may explain the failure.
-func doubt(trials []ratesearch.Trial, failed int64) string {
-	missed := results.Where(trials, func(t ratesearch.Trial) bool { return t.Late >= 1 && (failed == 0 || t.Rate < failed) })
-	if len(missed) == 0 {
-		at := results.Where(trials, func(t ratesearch.Trial) bool { return t.Rate == failed && t.Outcome == ratesearch.Missed })
-		if len(at) > 0 && !slices.ContainsFunc(at, func(t ratesearch.Trial) bool { return t.Confounder == "" }) {
-			return at[0].Confounder.Doubt()
-		}
-		return ""
-	}
-	lowest := slices.MinFunc(missed, func(a, b ratesearch.Trial) int { return cmp.Compare(a.Rate, b.Rate) })
-	why := "the host was disturbed"
-	if lowest.Outcome == ratesearch.Limited {
-		why = "the load generator was the limit"
-	}
-	return fmt.Sprintf("a run at %s missed, but %s", ladder.FormatRate(lowest.Rate), why)
-}
-
 // Rates has the board's confirmed rates, in tables of rows that may be compared.
-func (b *board) Rates() (all []table) {
+func (b *board) Rates() (all []barTable) {
+	var measured []table.Figure
+	for _, q := range b.apart() {
+		measured = append(measured, table.Percentile(q, 50).In(pageLatency), table.Percentile(q, 99).In(pageLatency))
+	}
+	measured = append(measured, table.LeaderCPU.In(pageLatency), table.FollowerCPU.In(pageLatency))
+	head := table.New([]string{"confirmed req/s", table.FailedRate.Heading}, measured...).Header
 	for _, k := range rankings(b.rates) {
-		t := table{Class: k.Heading(), Title: "SLO " + k.Rows[0].slo(), Head: []string{"confirmed req/s", "failed at"}}
-		for _, q := range b.apart() {
-			t.Head = append(t.Head, percentileHead(q, 50), percentileHead(q, 99))
-		}
-		t.Head = append(t.Head, "leader CPU", "follower CPU")
+		t := barTable{Class: k.Heading(), Title: "SLO " + k.Rows[0].slo(), Head: head}
 		for _, row := range k.Rows {
-			cells := []cell{{Text: "not confirmed", More: row.Note, Bar: row.Bar}, {Text: "-", More: row.Doubt}}
+			confirmed := barCell{Main: table.Plain("not confirmed"), More: table.Cell{}.Then(row.Note), Bar: row.Bar}
 			if row.Rate > 0 {
-				cells[0].Text = results.AtLeast.If(row.AtLeast != "").Mark(ladder.FormatRate(row.Rate))
+				confirmed.Main = table.Cell{table.ConfirmedRate.With(row.Confirmed.Value()).From(row.P50.Runs...)}
 			}
-			if row.LowestFailed > 0 {
-				cells[1].Text = ladder.FormatRate(row.LowestFailed)
+			cells := []barCell{confirmed, {Main: table.Cell{table.FailedRate.Positive(float64(row.LowestFailed))}, More: table.Cell{}.Then(row.Doubt)}}
+			for _, f := range measured {
+				cells = append(cells, cellOf(f.Measure(row.met...)))
 			}
-			var values []results.Value
-			for _, q := range b.apart() {
-				values = append(values, q.Latency(50, row.met...), q.Latency(99, row.met...))
-			}
-			for _, v := range append(values, row.LeaderCPU, row.FollowerCPU) {
-				cells = append(cells, cellOf(v, chart.FormatUS))
-			}
-			t.Rows = append(t.Rows, tableRow{Label: row.Name, Colour: row.Colour, More: row.Time(), Link: row.Link, Cells: cells})
+			t.Rows = append(t.Rows, barRow{Label: row.Name, Colour: row.Colour, More: row.Time(), Link: row.Link, Cells: cells})
 		}
 		all = append(all, t)
 	}

@@ -153,7 +153,7 @@ func TestSharedHostRanksNoRates(t *testing.T) {
 func TestMissThatIsNoFailureIsNamed(t *testing.T) {
 	late := func(r *record.Run) { r.Verdict = record.Verdict{Reasons: []record.Reason{{Code: "lag"}}} }
 	r := reportOf(t, trials("a", 1000, true, 1, 3), trials("a", 2000, false, 4, 1, late), trials("a", 4000, false, 5, 1))
-	if c := opening(r).Rates()[0].Rows[0].Cells[1]; c.Text != "4k" || c.More != "a run at 2k missed, but the load generator was the limit" {
+	if c := opening(r).Rates()[0].Rows[0].Cells[1]; c.Main.String() != "4k" || c.More.String() != "a run at 2k missed, but the load generator was the limit" {
 		t.Errorf("%+v", c)
 	}
 }
@@ -165,7 +165,7 @@ func TestFailoverNeedsNineCrashes(t *testing.T) {
 		r.Faults = slices.Repeat([]record.Fault{{Line: r.Script, OutageS: 2, ElectedS: &elected}}, 3)
 	}
 	table := reportOf(t, trials("a", 500, false, 1, 3, crashes), trials("b", 500, false, 1, 2, crashes), trials("b", 500, false, 1, 2, crashes)).Comparison.Failovers()
-	if a, b := table.Rows[0].Cells, table.Rows[1].Cells; a[0].Text != "2.0 s" || a[1].Text != "1.9 s" || b[0].Text != "too few crashes" || b[2].Text != "6" {
+	if a, b := table.Rows[0].Cells, table.Rows[1].Cells; a[0].Main.String() != "2.0 s" || a[1].Main.String() != "1.9 s" || b[0].Main.String() != "too few crashes" || b[2].Main.String() != "6" {
 		t.Errorf("%+v", table.Rows)
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"raftrig/internal/analysis/tuning"
 	"raftrig/internal/results"
 	"raftrig/internal/results/archive"
 	"raftrig/internal/results/saved"
@@ -51,9 +50,9 @@ func read(ctx context.Context, files []string, seen map[string]bool) (runs []*ru
 	var paths []string
 	sheets := map[string]string{}
 	for _, path := range files {
-		switch filepath.Ext(path) {
-		case tuning.Suffix, saved.Suffix:
-		case ".csv":
+		switch suffix := filepath.Ext(path); {
+		case slices.Contains(saved.Suffixes, suffix):
+		case suffix == ".csv":
 			l, err := ladder.ReadFigures(path)
 			if err != nil {
 				rest.note(err)
@@ -132,10 +131,10 @@ func files(paths []string) (all []string) {
 			continue
 		}
 		for _, folder := range []string{"", "*"} {
-			for _, suffix := range []string{".json", ".json.gz", ".csv", tuning.Suffix, saved.Suffix} {
+			for _, suffix := range append([]string{".json", ".json.gz", ".csv"}, saved.Suffixes...) {
 				found, _ := filepath.Glob(filepath.Join(escaped(path), folder, "*"+suffix))
 				all = append(all, slices.DeleteFunc(found, func(f string) bool {
-					return folder != "" && strings.HasSuffix(filepath.Dir(f), tuning.RunsSuffix) || strings.HasSuffix(f, ".partial.json")
+					return folder != "" && strings.HasSuffix(filepath.Dir(f), saved.RunsSuffix) || strings.HasSuffix(f, ".partial.json")
 				})...)
 			}
 		}

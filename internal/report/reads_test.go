@@ -41,7 +41,7 @@ func TestConfirmedRateHasReadsAndWrites(t *testing.T) {
 	writeRuns(t, dir, trials("a", 1000, true, 1, 3, withReads(9, 2))...)
 	rates := opening(build(t, dir)).Rates()[0]
 	for head, want := range map[string]string{"writes p99": "9", "reads p50": "2"} {
-		if i := slices.Index(rates.Head, head); i < 0 || !strings.HasPrefix(rates.Rows[0].Cells[i].Text, want) {
+		if i := slices.Index(rates.Head, head); i < 0 || !strings.HasPrefix(rates.Rows[0].Cells[i].Main.String(), want) {
 			t.Errorf("%s is not %s ms: %q %+v", head, want, rates.Head, rates.Rows[0].Cells)
 		}
 	}

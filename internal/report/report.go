@@ -2,6 +2,9 @@
 // behind it, the products side by side, and the published results. It writes one file, or a site with a
 // page per run. Host names and addresses are removed unless they are asked for.
 //
+// It imports no feature. A command's tables and charts reach it as data in a saved result, and [Features]
+// supplies what else only a feature can compute.
+//
 // Go renders every view, and the script in web/ only selects one by the address. docs/report.md has the
 // rules for places and ties.
 package report
@@ -78,7 +81,7 @@ func Open(ctx context.Context, paths []string, o Options) (*Report, error) {
 	r.findResults(paths, own)
 	r.Comparison, r.Published = r.compare(false), r.compare(true)
 	var err error
-	if r.Calculator, err = newCalculator(o.Published); err != nil {
+	if r.Calculator, err = newCalculator(o); err != nil {
 		r.Notes = append(r.Notes, err.Error())
 	}
 	return r, ctx.Err()
@@ -178,3 +181,5 @@ func digits(v float64, n int) string {
 	p := math.Pow10(n)
 	return strconv.FormatFloat(math.Round(v*p)/p, 'f', -1, 64)
 }
+
+func tenths(v float64) string { return fmt.Sprintf("%.1f", v) }

@@ -76,7 +76,7 @@ var published = []string{"../../sweep/published/aeron.csv", "../../sweep/publish
 
 func build(t testing.TB, paths ...string) *Report {
 	t.Helper()
-	r, err := Open(t.Context(), paths, Options{})
+	r, err := Open(t.Context(), paths, Options{Features: features})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +113,7 @@ func with(r *record.Run, change func(*record.Run)) *record.Run {
 
 // What others have published has a place of its own, with the answers that its figures give.
 func TestPublished(t *testing.T) {
-	r, err := Open(t.Context(), nil, Options{Reference: published})
+	r, err := Open(t.Context(), nil, Options{Features: features, Reference: published})
 	if err != nil || r.Entries != nil || r.Notes != nil || len(r.Published.Others) != 1 {
 		t.Fatalf("%v: %+v", err, r)
 	}
@@ -217,7 +217,7 @@ func TestTables(t *testing.T) {
 		t.Fatalf("%+v", d)
 	}
 	a, b := d[0].Rows[0].Cells, d[0].Rows[1].Cells
-	if a[0].Text != "50000" || a[0].Bar != 100 || a[1].Text != "4000" || a[1].Bar != 8 || !strings.HasSuffix(a[1].More, "idle fsync 150\u00a0µs") || b[0].Bar != 50 || b[1].Text != "-" {
+	if a[0].Main.String() != "50000" || a[0].Bar != 100 || a[1].Main.String() != "4000" || a[1].Bar != 8 || !strings.HasSuffix(a[1].More.String(), "idle fsync 150\u00a0µs") || b[0].Bar != 50 || b[1].Main.String() != "-" {
 		t.Errorf("%+v\n%+v", a, b)
 	}
 	boards := r.Comparison.Choices[0].Boards
@@ -227,7 +227,7 @@ func TestTables(t *testing.T) {
 	}
 	var cells []string
 	for _, c := range costs[0].Rows[0].Cells {
-		cells = append(cells, fmt.Sprint(strings.ReplaceAll(c.Text, "\u00a0", " "), " ", c.Bar))
+		cells = append(cells, fmt.Sprint(strings.ReplaceAll(c.Main.String(), "\u00a0", " "), " ", c.Bar))
 	}
 	// The followers' are 4 and 2.67 us.
 	if want := []string{"8.00 µs 80", "3.33 µs 33.3", "0 B 0", "300 B 100", "50 MB 100", "50000 100"}; !slices.Equal(cells, want) {
@@ -333,7 +333,7 @@ func TestSite(t *testing.T) {
 	if err := build(t, dir).WriteSite(dir); err == nil || !strings.Contains(err.Error(), "contains other files") {
 		t.Errorf("over the records: %v", err)
 	}
-	r, err := Open(t.Context(), []string{dir}, Options{Private: true})
+	r, err := Open(t.Context(), []string{dir}, Options{Features: features, Private: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -408,7 +408,7 @@ func FuzzPages(f *testing.F) {
 		if err := os.WriteFile(path, data, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		r, err := Open(t.Context(), []string{path}, Options{})
+		r, err := Open(t.Context(), []string{path}, Options{Features: features})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,7 +11,6 @@ import (
 	"sync"
 	"unicode"
 
-	"raftrig/internal/analysis/tuning"
 	"raftrig/internal/fault/faultcost"
 	"raftrig/internal/option"
 	"raftrig/internal/option/repeat"
@@ -32,7 +31,8 @@ type result struct {
 	Runs []*run
 	// Subjects has the side of each run of ab, by its number.
 	Subjects map[int]string
-	Charts   []template.HTML
+	// Drawings are its charts as HTML.
+	Drawings []template.HTML
 	// complete adds what only the result's own view needs. It is nil for a single run.
 	complete func()
 	once     sync.Once
@@ -50,10 +50,7 @@ func newResult(s saved.Result, runs []*run) *result {
 	if len(s.Products) > mostNamed {
 		of = plural.Count(len(s.Products), "product")
 	}
-	kind := cmp.Or(kinds[s.Command], capital(s.Command))
-	if len(s.Sizes) > 0 {
-		kind = "Sizing"
-	}
+	kind := cmp.Or(s.Title, kinds[s.Command], capital(s.Command))
 	if s.Name != "" && s.Name != s.Command {
 		kind += " “" + s.Name + "”"
 	}
@@ -86,12 +83,10 @@ func typeset(text string) string {
 	return unitRE.ReplaceAllStringFunc(text, strings.NewReplacer(" us", "\u00a0µs", " ms", "\u00a0ms", " s", "\u00a0s", " MiB", "\u00a0MiB", " %", "%").Replace)
 }
 
-// typesetTables changes the figures in the result's tables.
+// typesetTables prints the result's tables for the page, which is the last step before its template.
 func (e *result) typesetTables() {
-	for _, b := range e.Blocks {
-		for _, row := range b.Table {
-			copy(row, results.Map(row, typeset))
-		}
+	for i, b := range e.Blocks {
+		e.Blocks[i].Figures, e.Blocks[i].Table = nil, results.Map(b.Printed(), func(row []string) []string { return results.Map(row, typeset) })
 	}
 }
 
@@ -122,25 +117,10 @@ func (r *Report) findResults(paths, files []string) {
 		}
 		r.Entries = append(r.Entries, e)
 	}
-	for _, path := range withSuffix(files, saved.Suffix) {
-		if s, err := saved.Read(path); err != nil {
-			r.Notes = append(r.Notes, err.Error())
-		} else {
-			add(savedResult(*s, byFile))
-		}
-	}
-	for _, path := range withSuffix(files, tuning.Suffix) {
-		t, err := readTuning(path, o.Private)
-		if err != nil {
-			r.Notes = append(r.Notes, err.Error())
-			continue
-		}
-		i := slices.IndexFunc(r.Entries, func(e *result) bool { return e.Command == "tune" && e.Started.Equal(t.Started) })
-		if i < 0 {
-			i = len(r.Entries)
-			add(t.olderResult())
-		}
-		t.addTo(r.Entries[i])
+	stored, problems := o.Features.Results(files, o.Private)
+	r.Notes = append(r.Notes, results.Map(problems, error.Error)...)
+	for _, s := range stored {
+		add(savedResult(s, byFile))
 	}
 	sets, _ := curves.Find(paths, o.limits()) // reading the runs has noted the same files
 	for _, set := range sets {
@@ -162,11 +142,6 @@ func (r *Report) findResults(paths, files []string) {
 			e.ID = ids.unique(e.Command + " " + e.Started.UTC().Format("20060102T150405"))
 		}
 	}
-}
-
-func withSuffix(files []string, suffix string) []string {
-	found := results.Where(files, func(path string) bool { return filepath.Ext(path) == suffix })
-	return slices.Compact(slices.Sorted(slices.Values(found)))
 }
 
 // names counts the uses of each.
@@ -192,7 +167,7 @@ func savedResult(s saved.Result, byFile runFiles) *result {
 		}
 	}
 	e := newResult(s, runs)
-	e.Subjects, e.complete = sides, e.drawRuns
+	e.Subjects, e.complete = sides, e.draw
 	return e
 }
 
@@ -212,7 +187,7 @@ func sweepResult(set curves.Set, byFile runFiles) *result {
 	}
 	e := newResult(s, runs)
 	e.complete = func() {
-		e.Charts, e.Blocks = []template.HTML{set.Chart().HTML()}, blocks(set.Details())
+		e.Drawings, e.Blocks = []template.HTML{set.Chart().HTML()}, blocks(set.Details())
 	}
 	return e
 }
@@ -234,7 +209,7 @@ func olderFaults(runs []*run) *result {
 	s.Repeat, s.Lacks = plan.Line(asItIs)
 	s.Blocks = blocks(faultcost.Report([]*faultcost.Product{costs}).Document())
 	e := newResult(s, runs)
-	e.complete = e.drawRuns
+	e.complete = e.draw
 	return e
 }
 

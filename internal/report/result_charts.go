@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"encoding/json/v2"
 	"fmt"
 	"html/template"
 	"math"
@@ -10,49 +9,63 @@ import (
 
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/report/chart"
-	"raftrig/internal/report/scaling"
-	"raftrig/internal/report/sizes"
 	"raftrig/internal/results"
-
+	"raftrig/internal/results/table"
 	"raftrig/record"
-	"raftrig/sweep/ladder"
 )
 
-// drawRuns sets the charts that suit the result's runs.
+// draw shows the result's own charts, or else those that suit its runs.
+func (e *result) draw() {
+	for _, c := range e.Charts {
+		if html, drawn := chart.HTMLOf(c); drawn {
+			e.Drawings = append(e.Drawings, html)
+		}
+	}
+	if e.Drawings == nil {
+		e.drawRuns()
+	}
+}
+
+// confirmedRates returns those of the result's chart of a search, by subject.
+func (e *result) confirmedRates() map[string]table.Value {
+	rates := map[string]table.Value{}
+	for _, c := range e.Charts {
+		if c.Kind != table.RateSearch || len(c.Panels) == 0 {
+			continue
+		}
+		for _, s := range c.Panels[0].Series {
+			if len(s.Points) > 0 {
+				rates[s.Name] = s.Points[0].Value
+			}
+		}
+	}
+	return rates
+}
+
 func (e *result) drawRuns() {
-	var cells scaling.Set
-	if json.Unmarshal(e.Cells, &cells) == nil && len(cells) > 0 {
-		e.Charts = append(e.Charts, cells.Chart("").HTML())
-		return
-	}
-	var sized sizes.Report
-	if json.Unmarshal(e.Sizes, &sized) == nil && len(sized.Products) > 0 {
-		e.Charts = append(e.Charts, sized.Chart().HTML())
-		return
-	}
 	runs := where(e.Runs, func(x *run) bool { return x.Rec != nil && !x.unfinished() })
 	faulty := where(runs, func(x *run) bool { return len(x.Rec.Faults) > 0 })
 	open := where(runs, func(x *run) bool { return x.Mode == "open" && len(x.Rec.Faults) == 0 })
 	closed := where(runs, func(x *run) bool { return x.Mode == "closed" && len(x.Rec.Faults) == 0 })
 	switch {
-	case len(open) > 0 && (e.Command == "choose" || e.Command == "edge"):
-		e.Charts, closed = append(e.Charts, e.searchChart(open)), nil
+	case len(open) > 0 && (len(e.confirmedRates()) > 0 || e.Command == "choose" || e.Command == "edge"):
+		e.Drawings, closed = append(e.Drawings, e.searchChart(open)), nil
 	case len(open) > 0:
 		highest := slices.Max(results.Map(open, func(x *run) int64 { return x.Offered }))
-		e.Charts = append(e.Charts, e.latencyDots(where(open, func(x *run) bool { return x.Offered == highest })))
+		e.Drawings = append(e.Drawings, e.latencyDots(where(open, func(x *run) bool { return x.Offered == highest })))
 	}
 	if len(closed) > 0 {
-		e.Charts = append(e.Charts, e.throughputDots(closed))
+		e.Drawings = append(e.Drawings, e.throughputDots(closed))
 	}
 	if len(results.Distinct(closed, (*run).LoadText)) == 1 && len(open) == 0 {
-		e.Charts = append(e.Charts, e.latencyDots(closed))
+		e.Drawings = append(e.Drawings, e.latencyDots(closed))
 	}
 	if len(faulty) > 0 {
-		e.Charts = append(e.Charts, e.outageDots(faulty))
+		e.Drawings = append(e.Drawings, e.outageDots(faulty))
 	}
 	if len(faulty) > 0 && e.Command == "faults" {
 		worst := slices.MaxFunc(faulty, func(a, b *run) int { return cmp.Compare(a.longestOutage(), b.longestOutage()) })
-		e.Charts = append(e.Charts, timelineHTML(worst.Rec))
+		e.Drawings = append(e.Drawings, timelineHTML(worst.Rec))
 	}
 }
 
@@ -171,8 +184,8 @@ func (e *result) searchChart(runs []*run) template.HTML {
 			dot.X, dot.Y, dot.Hollow = float64(x.Offered), cmp.Or(dot.X, math.NaN()), x.slo() != "" && !x.Rec.SLO.Met
 			line.Points = append(line.Points, dot)
 		}
-		if rate, ok := e.Rates[name]; ok {
-			confirmed = append(confirmed, chart.Range{From: c.X.Min, To: float64(rate.PerS), Colour: line.Colour, Marker: line.Marker, Label: name + " sustains " + rate.Bound.Mark(ladder.FormatRate(rate.PerS)+"/s")})
+		if rate := e.confirmedRates()[name]; rate.Known() {
+			confirmed = append(confirmed, chart.Range{From: c.X.Min, To: rate.Median(), Colour: line.Colour, Marker: line.Marker, Label: name + " sustains " + rate.String() + "/s"})
 		}
 		p.Curves = append(p.Curves, line)
 	}

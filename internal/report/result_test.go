@@ -15,8 +15,10 @@ import (
 	"testing"
 
 	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/render"
 	"raftrig/internal/results"
 	"raftrig/internal/results/saved"
+	"raftrig/internal/results/table"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -62,7 +64,9 @@ func workspace(t *testing.T) string {
 		r.Script, r.Series, r.Faults, r.Events = "calm kill leader for 5s", broken.Series, broken.Faults, broken.Events
 		r.Faults[0].OutageS = 2.5
 	}))
-	save(saved.Result{Command: "choose", Answer: "etcd sustains 4k", Repeat: "raftrig choose", Rates: map[string]saved.Rate{"etcd": {PerS: 4000}}, Blocks: []saved.Block{{Table: [][]string{{"product", "rate"}, {"etcd", "4k"}}}}},
+	rate := table.Series{Name: "etcd", Points: []table.Point{{Value: table.ConfirmedRate.Number(4000)}}}
+	sustained := table.Chart{Kind: table.RateSearch, Panels: []table.Panel{{Series: []table.Series{rate}}}}
+	save(saved.Result{Command: "choose", Answer: "etcd sustains 4k", Repeat: "raftrig choose", Charts: []table.Chart{sustained}, Blocks: []saved.Block{{Table: [][]string{{"product", "rate"}, {"etcd", "4k"}}}}},
 		[]string{"etcd"}, slices.Concat(trials("etcd", 4000, true, 30, 3), trials("etcd", 8000, false, 33, 1))...)
 	save(saved.Result{Command: "ab", Name: "batch", Answer: "B is worse", Problem: "side B is slower", Repeat: "raftrig etcd ab B=stock", Blocks: []saved.Block{
 		{Table: [][]string{{"figure", "A", "B", "change", "what"}, {"p50", "1 ms", "2 ms", "+100%", awkward}, {"p99", "-", "4 ms", "-5%", "none"}}}, {Notes: []string{"a note", "  " + awkward}},
@@ -80,7 +84,7 @@ func fullReport(t *testing.T, own ...string) *Report {
 	}
 	writeRuns(t, figures, slices.Concat(comparisonOf("b", testPreset, 1, 1e3, setting("profile", "stock")), crashesOf("b", 2))...)
 	writeFits(t, figures, testFits())
-	r, err := Open(t.Context(), own, Options{Published: figures, Reference: published})
+	r, err := Open(t.Context(), own, Options{Features: features, Published: figures, Reference: published})
 	if err != nil || r.Notes != nil {
 		t.Fatal(err, r.Notes)
 	}
@@ -202,5 +206,32 @@ func TestConditionsAreInWords(t *testing.T) {
 	r.Conditions = &record.Conditions{RTTUS: []float64{100, 1000, 1000}, SyncUS: []float64{2000}, Congestion: "cubic"}
 	if title, _ := placeText(r.Identity()); !strings.Contains(title, "emulated round trip 100\u00a0µs to 1\u00a0ms, sync 2\u00a0ms") || strings.Contains(title, "cubic") {
 		t.Error(title)
+	}
+}
+
+// The page knows neither this command nor its figure.
+func TestNewCommandBringsItsTablesAndCharts(t *testing.T) {
+	stall := table.Figure{Key: "stall_us", Heading: "longest stall", Unit: table.Microseconds, Format: table.Format{Notation: table.Latency, Marks: table.Relations}}
+	rows, series := table.New([]string{"voters"}, stall), table.Series{Name: "etcd"}
+	for _, voters := range []float64{3, 5} {
+		v := stall.Number(1500 * voters).Bounded(results.AtLeast)
+		rows.Add([]string{fmt.Sprint(voters)}, table.Cell{v})
+		series.Points = append(series.Points, table.Point{X: voters, Value: v})
+	}
+	panels := []table.Panel{{Title: "stall", Format: stall.Format, Series: []table.Series{series}}}
+	s := saved.Result{Command: "grow", Title: "Growth", Products: []string{"etcd"}, Blocks: blocks(render.Document{rows}), Charts: []table.Chart{
+		{Kind: table.Lines, Title: "Stalls by voters", X: table.Axis{Title: "voters", Values: []float64{3, 5}}, Panels: panels},
+		{Kind: table.Dots, Title: "Each stall", Panels: panels},
+		{Kind: table.Dots, Title: "Damaged"}, {Kind: table.Lines, Title: "Empty"}, {Kind: "of a later release"},
+	}}
+	dir := t.TempDir()
+	if err := s.Write(dir); err != nil {
+		t.Fatal(err)
+	}
+	page := html(t, build(t, dir))
+	for _, want := range []string{"<h1>Growth: etcd", "<th>longest stall", "<td>≥7.50\u00a0ms", "Stalls by voters", "Each stall", "lower bound"} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the page lacks %s", want)
+		}
 	}
 }

@@ -68,7 +68,7 @@ func (r *Report) publishedSweeps() *result {
 	}
 	set := curves.OfRuns("", zone.DefaultLimits(), records(slices.Concat(byProduct(runs)...))).Public()
 	e := newResult(saved.Result{Answer: set.Answer(), Blocks: blocks(render.Document{set.Table(), render.Lines{"Latencies are p50 / p99 in ms."}})}, nil)
-	e.Charts = []template.HTML{set.PublishedChart().HTML()}
+	e.Drawings = []template.HTML{set.PublishedChart().HTML()}
 	e.typesetTables()
 	return e
 }

@@ -2,56 +2,68 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 
-	"raftrig/internal/analysis/zone"
 	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
+	"raftrig/internal/results/table"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
 
-// table of figures, of which each may have a bar of its share of the column's largest.
-type table struct {
+// barTable is a table of figures, of which each may have a bar of its share of the column's largest.
+type barTable struct {
 	Title, Class string
 	Head         []string
-	Rows         []tableRow
+	Rows         []barRow
 }
 
-type tableRow struct {
+type barRow struct {
 	Label, Colour string
 	More, Link    string
-	Cells         []cell
+	Cells         []barCell
 }
 
-type cell struct {
-	Text, More string
-	value      float64
+// barCell has More in small print below Main.
+type barCell struct {
+	Main, More table.Cell
 	Bar        float64 // percent; 0 for none
 }
 
+func cellOf(v table.Value) barCell { return barCell{Main: table.Cell{v}} }
+
+// length is the median for which its bar stands, or 0.
+func (c barCell) length() float64 {
+	if values := c.Main.Values(); len(values) > 0 {
+		return values[0].Median()
+	}
+	return 0
+}
+
+// pageLatency is the format of times in microseconds.
+var pageLatency = table.Format{Notation: table.PageLatency}
+
 // bars of cells that belong together by what group says of their column.
-func (t *table) bars(group func(column int) int) {
-	most := map[int]float64{}
+func (t *barTable) bars(group func(column int) int) {
+	longest := map[int]float64{}
 	for _, row := range t.Rows {
 		for i, c := range row.Cells {
-			most[group(i)] = max(most[group(i)], c.value)
+			longest[group(i)] = max(longest[group(i)], c.length())
 		}
 	}
 	for _, row := range t.Rows {
 		for i := range row.Cells {
-			if c := &row.Cells[i]; c.value > 0 {
-				c.Bar = math.Round(1000*c.value/most[group(i)]) / 10
+			if c := &row.Cells[i]; c.length() > 0 {
+				c.Bar = math.Round(1000*c.length()/longest[group(i)]) / 10
 			}
 		}
 	}
 }
 
 // classify names the class of the table's rows, and draws bars if they may be ranked.
-func (t *table) classify(c rank.Class, group func(column int) int) {
+func (t *barTable) classify(c rank.Class, group func(column int) int) {
 	if t.Class = c.Heading(); c.Ranked() {
 		t.bars(group)
 	}
@@ -60,7 +72,7 @@ func (t *table) classify(c rank.Class, group func(column int) int) {
 var durables = []string{record.Memory, record.Written, record.Synced}
 
 // Durability puts runs side by side that differ in what an acknowledged write survives.
-func (c *choice) Durability() (all []table) {
+func (c *choice) Durability() (all []barTable) {
 	var runs []*run
 	for _, b := range c.Boards {
 		runs = append(runs, b.runs...)
@@ -79,7 +91,7 @@ func (c *choice) Durability() (all []table) {
 
 // durability has a row per product, for runs of one class. If the runs of a
 // cell differ in other settings, the newest kind counts.
-func durability(runs []*run) (t table, ok bool) {
+func durability(runs []*run) (t barTable, ok bool) {
 	with := func(runs []*run, d string) []*run {
 		return where(runs, func(r *run) bool { return r.Settings["durable"] == d })
 	}
@@ -87,27 +99,24 @@ func durability(runs []*run) (t table, ok bool) {
 	if len(t.Head) < 2 {
 		return t, false
 	}
-	closed := runs[0].Mode == "closed"
-	t.Title = runs[0].LoadText() + ": p99 latency"
-	if closed {
-		t.Title = runs[0].LoadText() + ": requests/s"
+	shown := table.Percentile(results.All, 99).In(pageLatency).Named("p99 latency")
+	if runs[0].Mode == "closed" {
+		shown = requestsPerSecond
 	}
+	t.Title = runs[0].LoadText() + ": " + shown.Heading
 	for _, own := range byProduct(runs) {
-		row := tableRow{Label: own[0].Name, Colour: own[0].Colour}
+		row := barRow{Label: own[0].Name, Colour: own[0].Colour}
 		for _, d := range t.Head {
 			runs := with(own, d)
 			if len(runs) == 0 {
-				row.Cells = append(row.Cells, cell{Text: "-"})
+				row.Cells = append(row.Cells, barCell{Main: table.Unknown()})
 				continue
 			}
 			runs = where(runs, func(r *run) bool { return r.Name == runs[0].Name })
-			c := cellOf(results.Latency(99, records(runs)...), chart.FormatUS)
-			if closed {
-				c = cellOf(results.Throughput(records(runs)...), whole(""))
-			}
-			c.More = "p50 " + results.Latency(50, records(runs)...).Format(chart.FormatUS)
+			c := cellOf(shown.Measure(records(runs)...))
+			c.More = table.Cell{table.Text("p50 "), table.Percentile(results.All, 50).In(pageLatency).Measure(records(runs)...)}
 			if disk := runs[0].Rec.Cluster.Disk(); disk != nil {
-				c.More += ", idle fsync " + chart.FormatUS(disk.P50US)
+				c.More = append(c.More, table.Text(", idle fsync "), idleSync.Number(disk.P50US))
 			}
 			row.Cells = append(row.Cells, c)
 		}
@@ -117,17 +126,19 @@ func durability(runs []*run) (t table, ok bool) {
 	return t, true
 }
 
-func cellOf(v results.Value, format func(float64) string) cell {
-	return cell{Text: v.Format(format), value: v.Median()}
-}
+var (
+	idleSync          = table.Figure{Key: "idle_sync_p50_us", Unit: table.Microseconds, Format: pageLatency, Better: table.Lower}
+	requestsPerSecond = table.Throughput.Named("requests/s").In(wholeNumber(""))
+)
 
-func whole(unit string) func(float64) string {
-	return func(v float64) string { return digits(v, 0) + unit }
+// wholeNumber rounds a half up.
+func wholeNumber(suffix string) table.Format {
+	return table.Format{Notation: table.Whole, Suffix: suffix}
 }
 
 // Costs tabulates the servers' resource usage per request for each group and class, at the
 // load that most of its runs have in common.
-func (b *board) Costs() (all []table) {
+func (b *board) Costs() (all []barTable) {
 	for _, group := range b.groups() {
 		for _, runs := range rank.Split(where(group, func(r *run) bool { return !math.IsNaN(r.LeaderCPUUS) }), (*run).class) {
 			if runs = common(runs); len(runs) > 0 {
@@ -138,40 +149,62 @@ func (b *board) Costs() (all []table) {
 	return all
 }
 
-func costs(runs []*run) table {
-	t := table{
-		Title: runs[0].Group.Title + ", " + runs[0].LoadText(),
-		Head:  []string{"leader CPU", "follower CPU", "written to disk", "sent between nodes", "memory per node", "requests/s"},
+func costs(runs []*run) barTable {
+	shown := []costColumn{
+		{Figure: table.LeaderCPU.In(pageLatency)}, {Figure: table.FollowerCPU.In(pageLatency)},
+		costInRows("disk_bytes", "written to disk", table.Bytes, func(r ladder.Row) float64 { return r.DiskB }),
+		costInRows("network_bytes", "sent between nodes", table.Bytes, func(r ladder.Row) float64 { return r.NodesB }),
+		costInRows("memory_mb", "memory per node", table.Megabytes, func(r ladder.Row) float64 { return r.MemoryMB }),
+		{Figure: requestsPerSecond},
 	}
-	emulated := slices.ContainsFunc(runs, func(r *run) bool { return r.Rec != nil && r.Rec.Emulation != nil })
-	if emulated {
-		unit := records(where(runs, func(r *run) bool { return r.Rec != nil }))[0].CostUnit() // a group has one share of reads
-		t.Head = append(t.Head, "syncs per "+unit, "packets per "+unit, "frame bytes per "+unit)
+	if slices.ContainsFunc(runs, func(r *run) bool { return r.Rec.Emulation != nil }) {
+		shown = append(shown, emulatedCosts(runs[0].Rec.CostUnit())...) // a group has one share of reads
 	}
-	for _, runs := range sortedBy(runs, func(r *run) string { return r.Name }) {
-		size := func(unit string, of func(ladder.Row) float64) cell {
-			return cellOf(results.Value{Samples: zone.Point{Rows: rows(runs)}.Values(of)}, whole("\u00a0"+unit))
-		}
-		t.Rows = append(t.Rows, tableRow{Label: runs[0].Name, Colour: runs[0].Colour, Cells: []cell{
-			cellOf(results.LeaderCPU(records(runs)...), chart.FormatUS), cellOf(results.FollowerCPU(records(runs)...), chart.FormatUS),
-			size("B", func(r ladder.Row) float64 { return r.DiskB }), size("B", func(r ladder.Row) float64 { return r.NodesB }),
-			size("MB", func(r ladder.Row) float64 { return r.MemoryMB }), cellOf(results.Throughput(records(runs)...), whole("")),
-		}})
-		if row := &t.Rows[len(t.Rows)-1]; emulated {
-			row.Cells = append(row.Cells, emulatedCosts(records(runs))...)
-		}
+	t := barTable{Title: runs[0].Group.Title + ", " + runs[0].LoadText(), Head: results.Map(shown, func(c costColumn) string { return c.Heading })}
+	for _, own := range sortedBy(runs, func(r *run) string { return r.Name }) {
+		cells := results.Map(shown, func(c costColumn) barCell { return cellOf(c.value(own)) })
+		t.Rows = append(t.Rows, barRow{Label: own[0].Name, Colour: own[0].Colour, Cells: cells})
 	}
 	t.classify(runs[0].class(), func(column int) int { return max(1, column) }) // one scale for both kinds of CPU time
 	return t
 }
 
-// emulatedCosts are the emulator's counts per request, for all nodes together.
-func emulatedCosts(runs []*record.Run) []cell {
-	hundredths := func(v float64) string { return fmt.Sprintf("%.2f", v) }
-	return []cell{
-		cellOf(results.Of(runs, func(r *record.Run) float64 { return r.PerRequest().Syncs }), hundredths),
-		cellOf(results.Of(runs, func(r *record.Run) float64 { return r.PerRequest().Packets }), hundredths),
-		cellOf(results.Of(runs, func(r *record.Run) float64 { return r.PerRequest().Bytes }), whole("\u00a0B")),
+// costColumn is measured in the runs' records, unless their rows have it.
+type costColumn struct {
+	table.Figure
+	// inRow is NaN for a run that lacks the figure.
+	inRow func(ladder.Row) float64
+}
+
+func costInRows(key, heading string, unit table.Unit, inRow func(ladder.Row) float64) costColumn {
+	format := wholeNumber("\u00a0" + string(unit)).Marked(table.BoundWords)
+	return costColumn{table.Figure{Key: key, Heading: heading, Unit: unit, Format: format, Better: table.Lower}, inRow}
+}
+
+func (c costColumn) value(runs []*run) table.Value {
+	if c.inRow == nil {
+		return c.Measure(records(runs)...)
+	}
+	v := table.Value{Figure: c.Figure}
+	for _, row := range rows(runs) {
+		if cost := c.inRow(row); !math.IsNaN(cost) {
+			v.Add(row.Sample(cost))
+		}
+	}
+	return v
+}
+
+// emulatedCosts are the emulator's counts per write or request, for all nodes together.
+func emulatedCosts(per string) []costColumn {
+	cost := func(name string, unit table.Unit, format table.Format, of func(*record.Run) float64) costColumn {
+		heading := name + " per " + per
+		measure := func(runs ...*record.Run) results.Value { return results.Of(runs, of) }
+		return costColumn{Figure: table.Figure{Key: table.KeyOf(heading), Heading: heading, Unit: unit, Format: format, Better: table.Lower, Of: measure}}
+	}
+	return []costColumn{
+		cost("syncs", table.Count, table.Format{Decimals: 2}, func(r *record.Run) float64 { return r.PerRequest().Syncs }),
+		cost("packets", table.Count, table.Format{Decimals: 2}, func(r *record.Run) float64 { return r.PerRequest().Packets }),
+		cost("frame bytes", table.Bytes, wholeNumber("\u00a0B"), func(r *record.Run) float64 { return r.PerRequest().Bytes }),
 	}
 }
 

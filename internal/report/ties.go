@@ -1,20 +1,28 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 )
 
 // entry is one figure in a board.
 type entry struct {
-	// Text is the median, or why there is none. Spread describes the repeats.
-	Text, Spread string
+	figure table.Figure
 	results.Score
+	// missing says why it has no value, if that is not just unknown.
+	missing string
+	// Spread describes the repeats.
+	Spread table.Cell
 	// from is the newest of its runs, and notes qualify it.
 	from  *run
 	notes []string
 }
+
+// Text is the median, or why there is none.
+func (e *entry) Text() string { return cmp.Or(e.missing, e.figure.With(e.Value).String()) }
 
 // Standing is the place in words: "best", "tied best", "3rd", "tied 4th".
 func (e *entry) Standing() string {

@@ -35,7 +35,7 @@ func TestSearchIsCharted(t *testing.T) {
 		}
 	}
 	for _, path := range []string{dir, filepath.Join(dir, "hashiraft")} {
-		r, err := Open(t.Context(), []string{path}, Options{})
+		r, err := Open(t.Context(), []string{path}, Options{Features: features})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -30,6 +30,14 @@ type Confirmed struct {
 	AtLeast string `json:"at_least,omitempty"`
 }
 
+// Value is the rate with its bound. It is unknown if no rate is confirmed.
+func (c Confirmed) Value() Value {
+	if c.Rate == 0 {
+		return Value{}
+	}
+	return Value{Samples: []float64{float64(c.Rate)}, Bound: AtLeast.If(c.AtLeast != "")}
+}
+
 // Publishable reports whether a rate is confirmed with windows of the normal length.
 func (c Confirmed) Publishable() bool {
 	return c.Rate > 0 && c.Runs >= MinRuns && c.WindowS >= MinWindow.Seconds()
@@ -38,4 +46,17 @@ func (c Confirmed) Publishable() bool {
 // Evidence says what the rate rests on: "met in 3 of 3 runs of 30 s".
 func (c Confirmed) Evidence() string {
 	return fmt.Sprintf("met in %d of %d runs of %g s", c.Runs, c.Runs, c.WindowS)
+}
+
+// RateReview is what the stored open-loop runs of one build and one SLO show.
+type RateReview struct {
+	Confirmed
+	// Confirming has the indexes of the runs that confirm the rate.
+	Confirming []int
+	// Disputed is set if a later run at half the rate missed the SLO. The rate must then be withheld.
+	Disputed bool
+	// Doubt names a miss up to LowestFailed that is not the product's own.
+	Doubt string
+	// Candidate describes what the runs show if they confirm nothing.
+	Candidate string
 }

@@ -42,7 +42,7 @@ func Rows(reads float64) []Requests {
 	return []Requests{All, Writes, Reads}
 }
 
-// Labeled returns a row of such a table. With reads, the label follows its first cell.
+// Labeled returns the header of such a table, or the settings of a row. With reads, the label follows the first.
 func Labeled(row []string, label Requests, reads float64) []string {
 	if reads <= 0 {
 		return row
@@ -95,14 +95,6 @@ func (t Timing) Latencies() (p50, p99 Value) {
 		return Value{Samples: []float64{us}, Bound: bound, FloorUS: t.FloorUS}
 	}
 	return value(t.P50US, t.P50Bound), value(t.P99US, t.P99Bound)
-}
-
-// Multiple formats p50 as a multiple of the floor, to follow the latency. It is empty unless both are known.
-func (t Timing) Multiple() string {
-	if t.P50US == 0 || t.FloorUS == 0 {
-		return ""
-	}
-	return fmt.Sprintf(" (%.2f)", t.P50US/t.FloorUS)
 }
 
 // FloorNote returns a sentence on the lowest and highest floor of some requests' timings, with the

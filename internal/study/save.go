@@ -2,7 +2,6 @@ package study
 
 import (
 	"cmp"
-	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"os"
@@ -13,10 +12,9 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/option/repeat"
 	"raftrig/internal/render"
-	"raftrig/internal/report/scaling"
-	"raftrig/internal/report/sizes"
 	"raftrig/internal/results"
 	"raftrig/internal/results/saved"
+	"raftrig/internal/results/table"
 	"raftrig/internal/study/engine"
 	"raftrig/internal/text/plural"
 	"raftrig/internal/text/secret"
@@ -29,14 +27,14 @@ type Answerer interface {
 	Answer() string
 }
 
-// RateFinder is a Strategy that confirms a rate per subject, for its chart.
-type RateFinder interface{ Rates() map[string]saved.Rate }
+// Charter is a Strategy with charts of its own. The report page shows them as they are.
+type Charter interface {
+	// Charts is called after Report, and also for a plan that has ended without one.
+	Charts() []table.Chart
+}
 
-// GroupComparer is a Strategy that has figures per number of Raft groups, for its chart.
-type GroupComparer interface{ Cells() scaling.Set }
-
-// Sizer is a Strategy that sizes the nodes for a load, for its chart.
-type Sizer interface{ Sizes() sizes.Report }
+// Titled is a Strategy whose result the report page names otherwise than after its command.
+type Titled interface{ Title() string }
 
 // Save keeps what the command has shown, for the report page. asked are the options as the user gave
 // them, and status is the command's error. A plan without a result keeps the medians of its runs.
@@ -71,18 +69,11 @@ func (c *Command) Save(asked option.Set, result render.Result, status error) err
 	} else {
 		r.Answer, r.Blocks = hide(p.answer(result.Document())), saved.Blocks(result.Document(), hide)
 	}
-	if finder, ok := p.Strategy.(RateFinder); ok && result != nil {
-		r.Rates = finder.Rates()
+	if own, ok := p.Strategy.(Charter); ok {
+		r.Charts = results.Map(own.Charts(), func(c table.Chart) table.Chart { return c.MapText(hide) })
 	}
-	if comparer, ok := p.Strategy.(GroupComparer); ok {
-		if r.Cells, err = json.Marshal(comparer.Cells().ForChart(hide), json.Deterministic(true)); err != nil {
-			return err
-		}
-	}
-	if sizer, ok := p.Strategy.(Sizer); ok && result != nil {
-		if r.Sizes, err = json.Marshal(sizer.Sizes().ForChart(hide), json.Deterministic(true)); err != nil {
-			return err
-		}
+	if own, ok := p.Strategy.(Titled); ok {
+		r.Title = own.Title()
 	}
 	r.Problem = hide(p.problem(status))
 	return r.Write(dir)

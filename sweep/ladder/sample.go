@@ -17,21 +17,28 @@ const startedLayout = "2006-01-02T15:04:05.000Z"
 func (r Row) LatencySample(rank float64) (results.Sample, bool) {
 	switch rank {
 	case 50:
-		return r.sample(r.P50US, boundIn(r.Bounds, "p50"))
+		return r.latencySample(r.P50US, boundIn(r.Bounds, "p50"))
 	case 99:
-		return r.sample(r.P99US, boundIn(r.Bounds, "p99"))
+		return r.latencySample(r.P99US, boundIn(r.Bounds, "p99"))
 	case 99.9:
-		return r.sample(r.P999US, boundIn(r.Bounds, "p99.9"))
+		return r.latencySample(r.P999US, boundIn(r.Bounds, "p99.9"))
 	}
 	return results.Sample{}, false
 }
 
-func (r Row) sample(us float64, bound results.Bound) (results.Sample, bool) {
-	s := results.Sample{Value: us, Bound: bound, Cold: r.Cold()}
-	if r.Started != "" {
+func (r Row) latencySample(us float64, bound results.Bound) (results.Sample, bool) {
+	s := r.Sample(us)
+	s.Bound = bound
+	return s, us > 0 // false for NaN too
+}
+
+// Sample returns one of the run's figures as an exact sample.
+func (r Row) Sample(value float64) results.Sample {
+	s := results.Sample{Value: value, Cold: r.Cold()}
+	if len(r.Started) == len(startedLayout) {
 		s.Run, _ = time.Parse(startedLayout, r.Started) // another program's time leaves the run unnamed
 	}
-	return s, us > 0 // false for NaN too
+	return s
 }
 
 // boundIn reads a percentile's bound from a cell such as "p50 at most; p99 at least". A spreadsheet

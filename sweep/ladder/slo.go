@@ -49,7 +49,7 @@ func (r Row) SLOSample(name string) (results.Sample, bool) {
 		return results.Sample{}, false
 	}
 	us, _ := strconv.ParseFloat(splitCell(r.sloCells.us)[i], 64) // a withheld value is empty
-	return r.sample(us, boundIn(r.sloCells.bounds, name))
+	return r.latencySample(us, boundIn(r.sloCells.bounds, name))
 }
 
 // Confounder is that of the run's [record.Objective].

@@ -186,7 +186,7 @@ func TestTuningResultsOpenWhole(t *testing.T) {
 
 // A saved result keeps its values and finds its records.
 func TestSavedResultsOpenWhole(t *testing.T) {
-	for _, file := range unpacked(t, "94dcb75d/results.tar.gz", "results/*/*"+saved.Suffix) {
+	for _, file := range slices.Concat(unpacked(t, "94dcb75d/results.tar.gz", "results/*/*"+saved.Suffix), unpacked(t, "defb9d82/saved.tar.gz", "*/*/*"+saved.Suffix)) {
 		r := must(saved.Read(file))
 		for i, run := range r.Runs {
 			if _, err := record.Read(run.Record); err != nil {

@@ -17,6 +17,7 @@ import (
 	"raftrig/internal/analysis/zone"
 	"raftrig/internal/render"
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/runname"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -33,13 +34,14 @@ type Refusal struct{ error }
 
 func refusef(format string, args ...any) error { return Refusal{fmt.Errorf(format, args...)} }
 
-// Report is a comparison. A table is nil if it would be empty.
+// Report is a comparison. A table may be empty.
 type Report struct {
 	Paths []string
 	// Effects has every tested figure, and whether B is better or worse. Medians are those of
 	// each load, with CPU time, syncs and bytes.
-	Effects, Medians, Differences render.Table
-	Notes                         render.Notes
+	Effects              table.Table
+	Medians, Differences render.Table
+	Notes                render.Notes
 }
 
 // Document implements render.Result.

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"raftrig/internal/analysis/stats"
+	"raftrig/internal/results/table"
 	"raftrig/sweep/ladder"
 )
 
@@ -42,14 +43,14 @@ func withReads(reads bool, of measure) measure {
 
 // Costs are what the servers use. Lower is better.
 var Costs = []stats.Metric{
-	{Name: "leader CPU us/request", Of: leaderCPU},
-	{Name: "follower CPU us/request", Of: followerCPU},
-	{Name: "syncs/write", Of: withReads(false, func(r ladder.Row) float64 { return r.SyncsPerWrite })},
-	{Name: "disk B/write", Of: withReads(false, diskBytes)},
-	{Name: "network B/write", Of: withReads(false, networkBytes)},
-	{Name: "syncs/request", Of: withReads(true, syncsPerRequest)},
-	{Name: "disk B/request", Of: withReads(true, diskBytes)},
-	{Name: "network B/request", Of: withReads(true, networkBytes)},
+	{Name: "leader CPU us/request", Unit: table.Microseconds, Of: leaderCPU},
+	{Name: "follower CPU us/request", Unit: table.Microseconds, Of: followerCPU},
+	{Name: "syncs/write", Unit: table.Count, Of: withReads(false, func(r ladder.Row) float64 { return r.SyncsPerWrite })},
+	{Name: "disk B/write", Unit: table.Bytes, Of: withReads(false, diskBytes)},
+	{Name: "network B/write", Unit: table.Bytes, Of: withReads(false, networkBytes)},
+	{Name: "syncs/request", Unit: table.Count, Of: withReads(true, syncsPerRequest)},
+	{Name: "disk B/request", Unit: table.Bytes, Of: withReads(true, diskBytes)},
+	{Name: "network B/request", Unit: table.Bytes, Of: withReads(true, networkBytes)},
 }
 
 // cost is a tested metric.
@@ -65,7 +66,7 @@ func relativeCPU(name string, of, to, third measure) cost {
 	over := func(denominator measure) measure {
 		return func(r ladder.Row) float64 { return of(r) / denominator(r) }
 	}
-	return cost{stats.Metric{Name: name, Of: over(to)}, []measure{of, over(third)}}
+	return cost{stats.Metric{Name: name, Unit: table.Ratio, Of: over(to)}, []measure{of, over(third)}}
 }
 
 func testedCosts() (all []cost) {

@@ -26,6 +26,10 @@ type Figure struct {
 	B      float64 `json:"b"`
 	Result string  `json:"result"`
 	Cost   bool    `json:"cost"`
+
+	// metric and pairs give the samples behind A and B.
+	metric stats.Metric
+	pairs  pairs
 }
 
 // Figures are those that enough pairs have.
@@ -53,7 +57,7 @@ func Of(runs []stats.Run, alpha float64) (all Figures) {
 	// stops early with such a metric, so the costs' own share is spent once.
 	passed := 0.0
 	for _, d := range speeds {
-		f := p.figure(d, metrics[slices.IndexFunc(metrics, func(m stats.Metric) bool { return m.Name == d.Figure })].Of)
+		f := p.figure(d, metrics[slices.IndexFunc(metrics, func(m stats.Metric) bool { return m.Name == d.Figure })])
 		if d.Differs {
 			passed += alpha * (1 - stats.CostShare) / float64(len(metrics))
 			if f.Result = Better; d.Worse() {
@@ -88,7 +92,7 @@ func (p pairs) test(c cost, alpha float64) Figure {
 	f := p.figure(stats.Difference{
 		Figure: c.Name, Percent: percent(e.center), From: percent(e.center - margin), To: percent(e.center + margin),
 		Differs: sign != 0, Visible: percent(1.25 * margin), // by the noncentral t distribution
-	}, c.Of)
+	}, c.Metric)
 	f.Cost, f.Result = true, [...]string{Better, NotSignificant, Worse}[1+sign]
 	confirms := func(check measure) bool { return p.change(check).sign(stats.Alpha/float64(len(c.checks))) == sign }
 	if c.checks != nil && !slices.ContainsFunc(c.checks, confirms) {
@@ -97,12 +101,12 @@ func (p pairs) test(c cost, alpha float64) Figure {
 	return f
 }
 
-func (p pairs) figure(d stats.Difference, of measure) Figure {
+func (p pairs) figure(d stats.Difference, m stats.Metric) Figure {
 	var sides [2][]float64
 	for _, x := range p {
-		if a, b := of(x[0]), of(x[1]); !math.IsNaN(a + b) {
+		if a, b := m.Of(x[0]), m.Of(x[1]); !math.IsNaN(a + b) {
 			sides[0], sides[1] = append(sides[0], a), append(sides[1], b)
 		}
 	}
-	return Figure{Difference: d, A: results.Median(sides[0]), B: results.Median(sides[1]), Result: NotSignificant}
+	return Figure{Difference: d, A: results.Median(sides[0]), B: results.Median(sides[1]), Result: NotSignificant, metric: m, pairs: p}
 }

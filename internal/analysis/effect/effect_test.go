@@ -125,7 +125,7 @@ func TestTable(t *testing.T) {
 		r.Achieved, r.P50US, r.DiskB, r.SyncsPerWrite = 23*r.Achieved, 2*r.P50US, 0, math.NaN()
 		r.NodesB *= 4
 	})
-	text, _ := json.Marshal([]any{all.Table(), all.Conclusion()})
+	text, _ := json.Marshal([]any{all.Table().Print(), all.Conclusion()})
 	for _, want := range []string{
 		`"achieved /s","100000","2300000","+2200.0 %","+2200.0..+2200.0","better"`,
 		`"leader CPU us/request","8.60","8.60","+0.0 %","+0.0..+0.0","not significant"`,

@@ -3,27 +3,61 @@ package effect
 import (
 	"fmt"
 	"math"
+	"raftrig/internal/analysis/stats"
 	"strings"
 
-	"raftrig/internal/render"
+	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/display"
+	"raftrig/sweep/ladder"
 )
 
-// Table has a header and a row per figure; nil without figures.
-func (all Figures) Table() render.Table {
-	if len(all) == 0 {
-		return nil
-	}
-	rows := render.Table{{"figure", "A median", "B median", "paired change", "confidence interval", "result"}}
+// The change from A to B that the pairs show, and the ends of its confidence interval.
+var (
+	pairedChange = table.Figure{Key: "percent", Unit: table.Percent, Format: table.Format{Notation: table.Change, Decimals: 1}}
+	changeFrom   = table.Figure{Key: "from", Unit: table.Percent, Format: pairedChange.Format}
+	changeTo     = table.Figure{Key: "to", Unit: table.Percent, Format: pairedChange.Format}
+)
+
+// Table has a row per figure.
+func (all Figures) Table() table.Table {
+	t := table.Table{Header: []string{"figure", "A median", "B median", "paired change", "confidence interval", "result"}}
 	for _, f := range all {
 		result := f.Result
 		if !f.Differs && !f.Cost {
 			result += fmt.Sprintf(" (minimum detectable effect %.1f%%)", f.Visible)
 		}
-		name, format := Readable(f.Figure)
-		rows = append(rows, []string{name, format(f.A), format(f.B), Percent(f.Percent) + " %", Percent(f.From) + ".." + Percent(f.To), result})
+		a, b := f.sides()
+		t.Add([]string{a.Figure.Heading}, table.Cell{a}, table.Cell{b}, table.Cell{pairedChange.Number(unbounded(f.Percent))}.Then(" %"),
+			table.Cell{changeFrom.Number(unbounded(f.From)), table.Text(".."), changeTo.Number(unbounded(f.To))}, table.Plain(result))
 	}
-	return rows
+	return t
+}
+
+// sides returns the values of A and B in the pairs that both have the figure.
+func (f Figure) sides() (a, b table.Value) {
+	complete := results.Where(f.pairs, func(x [2]ladder.Row) bool { return !math.IsNaN(f.metric.Of(x[0]) + f.metric.Of(x[1])) })
+	side := func(i int) table.Value {
+		return figureOf(f.metric).With(results.Pool(complete, func(x [2]ladder.Row) (results.Sample, bool) {
+			if f.metric.Rank > 0 {
+				return x[i].LatencySample(f.metric.Rank)
+			}
+			return x[i].Sample(f.metric.Of(x[i])), true
+		}))
+	}
+	return side(0), side(1)
+}
+
+// figureOf leaves bounds unmarked, because the notes below the table list them.
+func figureOf(m stats.Metric) table.Figure {
+	if m.Rank > 0 {
+		return table.Percentile(results.All, m.Rank).In(table.Format{Notation: table.Latency, Marks: table.Unmarked})
+	}
+	f := table.Figure{Key: table.KeyOf(m.Name), Heading: m.Name, Unit: m.Unit, Format: NumberFormat, Better: table.Lower}
+	if m.Unit == table.PerSecond {
+		f.Better = table.Higher
+	}
+	return f
 }
 
 // Readable returns a metric's name and format for people. A latency gets its unit with each value.
@@ -59,18 +93,19 @@ func (all Figures) Conclusion() (lines []string) {
 	return lines
 }
 
-// Number formats a value with at least three significant digits.
-func Number(v float64) string {
-	if v >= 99.95 || v == 0 {
-		return fmt.Sprintf("%.0f", v)
-	}
-	return fmt.Sprintf("%#.3g", v)
-}
+// NumberFormat has at least three significant digits.
+var NumberFormat = table.Format{Notation: table.PaddedDigits, Marks: table.Unmarked}
 
-// Percent formats a change. One from nothing is infinite.
-func Percent(change float64) string {
+// Number prints a value in NumberFormat.
+func Number(v float64) string { return NumberFormat.Number(v) }
+
+// Percent formats a change.
+func Percent(change float64) string { return pairedChange.Format.Number(unbounded(change)) }
+
+// unbounded undoes stats.Finite, because a change from nothing is infinite.
+func unbounded(change float64) float64 {
 	if change > 1e9 {
-		change = math.Inf(1)
+		return math.Inf(1)
 	}
-	return fmt.Sprintf("%+.1f", change)
+	return change
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/plural"
 	"raftrig/record"
 )
@@ -48,8 +49,11 @@ const RemoteLeaderNote = ", leader in another zone"
 // Runs returns the number of runs, VALID or not.
 func (a ClosedRuns) Runs() int { return len(a.Rates) + len(a.Invalid) }
 
-// String formats the median and the range.
-func (a ClosedRuns) String() string {
+// throughput is that of closed-loop runs, as it is published.
+var throughput = table.Throughput.In(table.Format{Notation: table.ShortRate})
+
+// Cell has the median throughput and its range.
+func (a ClosedRuns) Cell() table.Cell {
 	rates, note := a.Rates, ""
 	if len(rates) == 0 {
 		rates, note = a.Invalid, ", INVALID"
@@ -59,23 +63,35 @@ func (a ClosedRuns) String() string {
 	if a.RemoteLeader {
 		note += RemoteLeaderNote
 	}
+	v := throughput.With(valueOf(rates)).Bounded(a.Bound)
+	v.Invalid = len(a.Rates) == 0
 	switch {
 	case a.Unsupported != "":
-		return "n/a"
+		return table.Plain("n/a")
 	case len(rates) == 0:
-		return "-"
+		return table.Unknown()
 	case len(rates) == 1:
-		return a.Bound.Mark(ShortRate(rates[0])) + "/s" + note
+		return table.Cell{v}.Then("/s" + note)
 	}
-	return fmt.Sprintf("%s/s (%s..%s%s)", a.Bound.Mark(ShortRate(results.Median(rates))), ShortRate(slices.Min(rates)), ShortRate(slices.Max(rates)), note)
+	return append(table.Cell{v}.Then("/s ("), v.Range("..")...).Then(note + ")")
 }
 
-// CPU formats the median CPU time per request of the leader and of a follower.
-func (a ClosedRuns) CPU() string {
+func (a ClosedRuns) String() string { return a.Cell().String() }
+
+// CPU has the median CPU time per request of the leader and of a follower.
+func (a ClosedRuns) CPU() table.Cell {
 	if len(a.LeaderUS) == 0 {
-		return "-"
+		return table.Unknown()
 	}
-	return fmt.Sprintf("%.1f, %.1f us", results.Median(a.LeaderUS), results.Median(a.FollowerUS))
+	follower := table.FollowerCPU.With(valueOf(a.FollowerUS))
+	if !follower.Known() { // a single node
+		follower = table.FollowerCPU.Number(0)
+	}
+	return table.Cell{table.LeaderCPU.With(valueOf(a.LeaderUS)), table.Text(", "), follower, table.Text(" us")}
+}
+
+func valueOf(samples []float64) results.Value {
+	return results.Value{Samples: slices.Sorted(slices.Values(samples))}
 }
 
 // Describe formats everything in a phrase.
@@ -85,7 +101,7 @@ func (a ClosedRuns) Describe() string {
 		text += " on " + plural.Count(a.Conns, "connection")
 	}
 	if len(a.LeaderUS) > 0 {
-		text += "; CPU per request (leader, follower) " + a.CPU()
+		text += "; CPU per request (leader, follower) " + a.CPU().String()
 	}
 	if a.Unsupported != "" {
 		text += ": " + a.Unsupported

@@ -4,8 +4,6 @@
 package figures
 
 import (
-	"fmt"
-
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/results/table"
@@ -108,23 +106,24 @@ func (r CrashResult) Outage() results.Value {
 	return results.Value{Samples: r.Outages, Bound: results.AtLeast.If(r.OutageOpen)}
 }
 
-// Failover formats the median and the range of the outages, and the median election time.
-func (r CrashResult) Failover() string {
-	open := ""
+// Failover has the median and the range of the outages, and the median election time.
+func (r CrashResult) Failover() table.Cell {
+	outage := table.Failover.In(table.Format{Decimals: 1, Marks: table.Unmarked}).With(r.Outage())
+	outage.Invalid = r.OutagesInvalid
+	cell := append(table.Cell{outage}.Then(" s ("), outage.Range("..")...)
 	if r.OutageOpen {
-		open = " or more"
+		cell = cell.Then(" or more")
 	}
-	text := fmt.Sprintf("%.1f s (%.1f..%.1f%s", r.Outage().Median(), r.Outage().Low(), r.Outage().High(), open)
 	if len(r.Elected) > 0 {
-		text += fmt.Sprintf("; election %.1f s", results.Median(r.Elected))
+		cell = append(cell.Then("; election "), table.Election.With(valueOf(r.Elected)))
 	}
 	if r.CrashSynced {
-		text += "; synced"
+		cell = cell.Then("; synced")
 	}
 	if r.OutagesInvalid {
-		text += "; INVALID"
+		cell = cell.Then("; INVALID")
 	}
-	return text + ")"
+	return cell.Then(")")
 }
 
 // ShortRate formats a rate with two significant digits.

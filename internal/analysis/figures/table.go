@@ -10,9 +10,9 @@ import (
 	"raftrig/internal/render/cell"
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/plural"
 	"raftrig/record"
-	"raftrig/sweep/ladder"
 )
 
 // untagged matches the commit time in a Go pseudo-version.
@@ -26,8 +26,10 @@ func ShortVersion(version string) string { return untagged.ReplaceAllString(vers
 func Headlines(all []*Product) render.Document {
 	slo, several := commonSLO(all)
 	header := []string{"product", "1 connection", "100 connections", "1 connection, synced", "confirmed rate at " + slo, "failover"}
-	return classes(all, "", header, func(k *Product) [][]string {
-		return [][]string{{k.Memory.headline() + k.Memory.shape(), k.Memory100.headline(), k.Synced.headline() + k.Synced.shape(), k.rateCell(several), k.FailoverCell()}}
+	return classes(all, "", header, func(k *Product) []table.Row {
+		return []table.Row{{Cells: []table.Cell{
+			k.Memory.headline().Then(k.Memory.shape()), k.Memory100.headline(), k.Synced.headline().Then(k.Synced.shape()), k.rateCell(several), k.FailoverCell(),
+		}}}
 	})
 }
 
@@ -51,15 +53,15 @@ func Throughputs(all []*Product) render.Document {
 func Failovers(all []*Product) render.Document {
 	slo, several := commonSLO(all)
 	header := []string{"confirmed rate at " + slo, "failover, tuned"}
-	if slices.ContainsFunc(all, func(k *Product) bool { return k.StockCrashes.FailoverCell() != "-" }) {
+	if slices.ContainsFunc(all, func(k *Product) bool { return len(k.StockCrashes.Outages) > 0 || k.StockCrashes.CrashUnsupported }) {
 		header = append(header, "failover, stock")
 	}
 	title, first := render.Heading("Confirmed rate and failover"), 0
 	if !slices.ContainsFunc(all, func(k *Product) bool { return k.SLO != "" }) {
 		title, first = "Failover", 1
 	}
-	tables := classes(all, "../", append([]string{"product"}, header[first:]...), func(k *Product) [][]string {
-		return [][]string{[]string{k.rateCell(several), k.FailoverCell(), k.StockCrashes.FailoverCell()}[first:]}
+	tables := classes(all, "../", append([]string{"product"}, header[first:]...), func(k *Product) []table.Row {
+		return []table.Row{{Cells: []table.Cell{k.rateCell(several), k.FailoverCell(), k.StockCrashes.FailoverCell()}[first:]}}
 	}, PartRate, PartCrashes, PartStockCrashes)
 	return section(all, title, tables, PartRate, PartCrashes, PartStockCrashes)
 }
@@ -78,33 +80,40 @@ func Link(product, version, root string) string {
 // classes returns a table per class, without the cells that have no header. Links to
 // the products' READMEs begin with root. A row has the version of the first of parts that it has,
 // because another part may have been measured with a later one.
-func classes(all []*Product, root string, header []string, rowsOf func(*Product) [][]string, parts ...string) (d render.Document) {
+func classes(all []*Product, root string, header []string, rowsOf func(*Product) []table.Row, parts ...string) (d render.Document) {
 	var split []*Product
 	for _, k := range all {
 		split = append(split, k.split()...)
 	}
 	for _, class := range rank.Tables(split, func(k *Product) rank.Class { return k.Class }) {
-		rows := [][]string{header}
+		t := table.Table{Header: header}
 		for _, k := range class {
 			versions := results.Map(parts, func(part string) string { return k.Parts[part].Version })
 			name := Link(k.Product, cmp.Or(append(versions, k.Version)...), root)
-			cells := rowsOf(k)
+			rows := rowsOf(k)
 			if k.Broken != "" {
-				cells = [][]string{append(slices.Repeat([]string{"-"}, len(header)-2), "safety violation: "+k.Broken)}
+				rows = []table.Row{{Cells: append(slices.Repeat([]table.Cell{table.Unknown()}, len(header)-2), table.Plain("safety violation: "+k.Broken))}}
 			}
-			for _, texts := range cells {
-				row := []string{name}
-				for _, text := range texts[:len(header)-1] {
-					row = append(row, cell.Markdown(text))
-				}
-				rows, name = append(rows, row), ""
+			for _, row := range rows {
+				settings := append([]string{name}, row.Settings...)
+				t.Add(settings, row.Cells[:len(header)-len(settings)]...)
+				name = ""
 			}
 		}
-		if len(rows) > 1 {
-			d = append(d, render.Lines{class[0].Class.Title() + ":"}, render.Linked(rows))
+		if len(t.Rows) > 0 {
+			d = append(d, render.Lines{class[0].Class.Title() + ":"}, linked(t))
 		}
 	}
 	return d
+}
+
+// linked prints a table whose header and first column are Markdown already.
+func linked(t table.Table) render.Styled {
+	printed := t.Print()
+	for _, row := range printed[1:] {
+		copy(row[1:], results.Map(row[1:], cell.Markdown))
+	}
+	return render.Linked(printed)
 }
 
 // commonSLO returns the objective of all rates for a header, or reports that there are several.
@@ -138,7 +147,7 @@ func (k *Product) split() (rows []*Product) {
 	return rows
 }
 
-func (k *Product) throughputRows() (rows [][]string) {
+func (k *Product) throughputRows() (rows []table.Row) {
 	for _, profile := range []string{record.Tuned, record.Stock} {
 		results := &k.ThroughputResult
 		if profile == record.Stock {
@@ -147,7 +156,7 @@ func (k *Product) throughputRows() (rows [][]string) {
 		for _, durable := range []string{record.Memory, record.Synced} {
 			one, hundred := results.Of(durable, false), results.Of(durable, true)
 			if one.Runs()+hundred.Runs() > 0 || one.Unsupported != "" {
-				rows = append(rows, []string{profile, durable, one.String() + one.shape(), one.CPU(), hundred.String(), hundred.CPU()})
+				rows = append(rows, table.Row{Settings: []string{profile, durable}, Cells: []table.Cell{one.Cell().Then(one.shape()), one.CPU(), hundred.Cell(), hundred.CPU()}})
 			}
 		}
 	}
@@ -162,49 +171,46 @@ func (a ClosedRuns) shape() string {
 	return ""
 }
 
-// headline formats the median of the VALID runs.
-func (a ClosedRuns) headline() string {
+// headline has the median of the VALID runs.
+func (a ClosedRuns) headline() table.Cell {
 	if len(a.Rates) == 0 && len(a.Invalid) > 0 {
-		return "no VALID run"
+		return table.Plain("no VALID run")
 	}
 	if len(a.Rates) > 0 {
 		a.Rates, a.Invalid = []float64{results.Median(a.Rates)}, nil
 	}
-	return a.String()
+	return a.Cell()
 }
 
-func (k *Product) rateCell(withSLO bool) string {
-	r := k.Confirmed
-	text := "not confirmed"
+func (k *Product) rateCell(withSLO bool) table.Cell {
 	if k.SLO == "" {
-		return "-"
+		return table.Unknown()
 	}
-	if r != nil && r.Publishable() {
-		text = fmt.Sprintf("%s/s (met in %d of %d runs)", ladder.FormatRate(r.Rate), r.Runs, r.Runs)
-		if r.AtLeast != "" {
-			text = ">= " + text
-		}
+	rate := table.Plain("not confirmed")
+	if r := k.Confirmed; r != nil && r.Publishable() {
+		v := table.ConfirmedRate.In(table.Format{Notation: table.ExactRate, Suffix: "/s", Marks: table.SpacedRelations}).With(r.Value())
+		rate = table.Cell{v}.Then(fmt.Sprintf(" (met in %d of %d runs)", r.Runs, r.Runs))
 		if k.RemoteLeader {
-			text += RemoteLeaderNote
+			rate = rate.Then(RemoteLeaderNote)
 		}
 	}
 	if withSLO {
-		text += " at " + k.SLO
+		return rate.Then(" at " + k.SLO)
 	}
-	return text
+	return rate
 }
 
-// FailoverCell formats the failover time if it may be published, and otherwise says why not.
-func (r CrashResult) FailoverCell() string {
+// FailoverCell has the failover time if it may be published, and otherwise says why not.
+func (r CrashResult) FailoverCell() table.Cell {
 	switch n := len(r.Outages); {
 	case n == 0 && r.CrashUnsupported:
-		return "n/a"
+		return table.Plain("n/a")
 	case n == 0:
-		return "-"
+		return table.Unknown()
 	case r.OutagesInvalid:
-		return "no VALID run"
+		return table.Plain("no VALID run")
 	case n < results.MinCrashes:
-		return fmt.Sprintf("too few crashes (%d of %d)", n, results.MinCrashes)
+		return table.Plain(fmt.Sprintf("too few crashes (%d of %d)", n, results.MinCrashes))
 	}
 	return r.Failover()
 }

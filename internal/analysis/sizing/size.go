@@ -3,6 +3,7 @@ package sizing
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"raftrig/internal/results"
 	"raftrig/record"
@@ -47,6 +48,8 @@ type State struct {
 	First Resource `json:"runs_out_first,omitempty"`
 	// Invalid has the codes of the verdicts that speak against the needs.
 	Invalid []string `json:"invalid,omitempty"`
+	// Runs are the starts of the runs under load from which the needs follow.
+	Runs []time.Time `json:"-"`
 }
 
 // Point is one load that was measured.
@@ -130,7 +133,7 @@ func (s *Series) state(part Part, basis []Load, derive func([]Load) map[Resource
 	}
 	for _, l := range basis {
 		if r := s.carrying(Step{part, l}); r != nil {
-			state.Invalid = append(state.Invalid, objections(r)...)
+			state.Invalid, state.Runs = append(state.Invalid, objections(r)...), append(state.Runs, r.Started)
 		}
 	}
 	for _, l := range s.idleLoads() {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"raftrig/internal/analysis/ratesearch"
 	"raftrig/internal/results"
@@ -48,6 +49,8 @@ type Latency struct {
 	US      float64       `json:"us,omitempty"`
 	Bound   results.Bound `json:"bound,omitempty"`
 	FloorUS float64       `json:"floor_us,omitempty"`
+	// Run is the start of the run that has this latency.
+	Run time.Time `json:"-"`
 }
 
 // Apart returns the SLO's bounds of latency, with one each for the writes and the reads in place of
@@ -97,7 +100,7 @@ func latencyIn(r *record.Run, b record.Bound) Latency {
 	if b.Of == record.OfReads {
 		floor = r.ReadFloor()
 	}
-	l := Latency{Of: b.Of, Rank: b.Rank, UnderUS: float64(b.Under) / 1e3, US: v.Median(), Bound: v.Bound, FloorUS: float64(floor) / 1e3}
+	l := Latency{Of: b.Of, Rank: b.Rank, UnderUS: float64(b.Under) / 1e3, US: v.Median(), Bound: v.Bound, FloorUS: float64(floor) / 1e3, Run: r.Started}
 	late := !served(r) || exceeds(r.SLO, b)
 	switch kind := r.KindOf(b); {
 	case late && floor >= b.Under: // no host could meet it

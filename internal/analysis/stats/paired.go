@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/sweep/ladder"
 )
 
@@ -37,6 +38,7 @@ type Run struct {
 // Metric is a quantity by which runs are compared.
 type Metric struct {
 	Name string
+	Unit table.Unit
 	// Of is NaN for a run that lacks it.
 	Of func(ladder.Row) float64
 	// Rank is that of a latency percentile, and 0 for any other metric.
@@ -44,12 +46,12 @@ type Metric struct {
 }
 
 // Metrics lists throughput and the latency percentiles.
-var Metrics = []Metric{{Name: "achieved /s", Of: func(r ladder.Row) float64 { return r.Achieved }}, latency(50), latency(99), latency(99.9)}
+var Metrics = []Metric{{Name: "achieved /s", Unit: table.PerSecond, Of: func(r ladder.Row) float64 { return r.Achieved }}, latency(50), latency(99), latency(99.9)}
 
 // latency takes a percentile as it was measured, even if it is only a bound. Leaving out the runs
 // with the worst latencies would favor the side that has them.
 func latency(rank float64) Metric {
-	return Metric{Name: fmt.Sprintf("p%g us", rank), Rank: rank, Of: func(r ladder.Row) float64 {
+	return Metric{Name: fmt.Sprintf("p%g us", rank), Unit: table.Microseconds, Rank: rank, Of: func(r ladder.Row) float64 {
 		if s, known := r.LatencySample(rank); known {
 			return s.Value
 		}

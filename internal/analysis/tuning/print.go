@@ -9,6 +9,7 @@ import (
 
 	"raftrig/internal/analysis/effect"
 	"raftrig/internal/render"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/plural"
 )
 
@@ -22,7 +23,7 @@ func (r *Result) Headline() string {
 	case r.Outcome == Rejected:
 		return "the fastest settings did not pass a leader crash, and are not recommended"
 	case r.Gain != nil:
-		text := fmt.Sprintf("%s %s with %s (95%% confidence interval %s)", r.Goal, percent(r.Gain.Percent), plural.Count(len(r.Changes), "change"), r.Gain.interval())
+		text := fmt.Sprintf("%s %s with %s (95%% confidence interval %s)", r.Goal, change(r.Gain.Percent), plural.Count(len(r.Changes), "change"), r.Gain.interval())
 		if r.Relieves {
 			text = "no longer overloaded, and " + text
 		}
@@ -34,21 +35,29 @@ func (r *Result) Headline() string {
 	case r.Detectable == 0:
 		return "no better setting was found"
 	}
-	return fmt.Sprintf("no better setting was found (minimum detectable effect: %s %s)", r.Goal, percent(r.Detectable))
+	return fmt.Sprintf("no better setting was found (minimum detectable effect: %s %s)", r.Goal, change(r.Detectable))
 }
 
-func percent(change float64) string {
-	if size := math.Abs(change); size >= 10 && (change > -99 || change <= -100) {
-		return fmt.Sprintf("%+.0f%%", change)
+// change is from the starting point, in percent. It has a decimal where it is small, or would round to -100%.
+func change(percent float64) table.Value {
+	f := table.Figure{Key: "percent", Unit: table.Percent, Format: table.Format{Notation: table.Change, Suffix: "%"}}
+	if math.Abs(percent) < 10 || -100 < percent && percent <= -99 {
+		f.Format.Decimals = 1
 	}
-	return fmt.Sprintf("%+.1f%%", change)
+	return f.Number(percent)
 }
 
-func (f Figure) interval() string {
+func (f Figure) interval() table.Cell {
 	if f.Interval == nil {
-		return "-"
+		return table.Unknown()
 	}
-	return percent(f.Interval[0]) + " to " + percent(f.Interval[1])
+	return table.Cell{change(f.Interval[0]), table.Text(" to "), change(f.Interval[1])}
+}
+
+// figureNamed declares one whose name ends in its unit, as "p99, ms" does.
+func figureNamed(name string) table.Figure {
+	_, unit, _ := strings.CutLast(name, ", ")
+	return table.Figure{Key: table.KeyOf(name), Heading: name, Unit: table.Unit(unit), Format: effect.NumberFormat}
 }
 
 // maxSkipped keeps the answer within a screen.
@@ -72,9 +81,10 @@ func (r *Result) tables() render.Document {
 	for _, c := range r.Changes {
 		changes = append(changes, []string{c.Setting, cmp.Or(c.From, "-"), cmp.Or(c.Library, "-")})
 	}
-	figures := render.Table{{"figure", "start", "winner", "change", "interval"}}
+	figures := table.Table{Header: []string{"figure", "start", "winner", "change", "interval"}}
 	for _, f := range append([]Figure{*r.Gain}, r.Costs...) {
-		figures = append(figures, []string{f.Name, effect.Number(f.Start), effect.Number(f.Winner), percent(f.Percent), f.interval()})
+		declared := figureNamed(f.Name)
+		figures.Add([]string{f.Name}, table.Cell{declared.Number(f.Start)}, table.Cell{declared.Number(f.Winner)}, table.Cell{change(f.Percent)}, f.interval())
 	}
 	return render.Document{changes, figures}
 }

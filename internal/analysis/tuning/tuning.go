@@ -10,13 +10,6 @@ import (
 	"raftrig/internal/text/textfile"
 )
 
-// A search keeps its result as JSON in a file with Suffix, and its records in a folder with RunsSuffix.
-// Readers of records skip both, because those runs are short and have settings that nobody chose.
-const (
-	Suffix     = ".tuning"
-	RunsSuffix = ".runs"
-)
-
 // The Goal of a closed loop, and of an open loop with leader crashes. That of another open loop is a
 // percentile, such as p99.
 const (
@@ -138,7 +131,7 @@ func Unit(goal string) string {
 // maxBytes is far above any result.
 const maxBytes = 4 << 20
 
-// Read reads a stored result.
+// Read reads a result that is stored in a file with saved.TuningSuffix.
 func Read(path string) (*Result, error) {
 	data, err := textfile.Read(path, maxBytes)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/render"
 	"raftrig/internal/report"
+	"raftrig/internal/study/pagedata"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/owned"
 	"raftrig/internal/system/wait"
@@ -151,7 +152,7 @@ func (s *session) report() error {
 		return err
 	}
 	files := report.Files{Page: reportFile, Site: s.options.Text(option.SITE)}
-	o := report.Options{Private: s.options.On(option.PRIVATE), Published: s.shipped("figures"), Limits: zone.DefaultLimits()}
+	o := report.Options{Features: pagedata.Features{}, Private: s.options.On(option.PRIVATE), Published: s.shipped("figures"), Limits: zone.DefaultLimits()}
 	if folder := s.shipped("sweep/published"); folder != "" {
 		o.Reference = []string{folder}
 	}

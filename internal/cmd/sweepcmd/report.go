@@ -6,6 +6,7 @@ import (
 
 	"raftrig/internal/render"
 	"raftrig/internal/report"
+	"raftrig/internal/study/pagedata"
 	"raftrig/internal/system/exit"
 )
 
@@ -13,7 +14,7 @@ func reportVerb(e env, f *flag.FlagSet, args []string) error {
 	out := f.String("o", "report.html", "output `file`; the name must end in .html")
 	site := f.String("site", "", "write a site with one page per run to this `directory` instead")
 	charts := f.String("charts", "", "also write the latency-versus-rate charts as SVG files to this `directory`")
-	var o report.Options
+	o := report.Options{Features: pagedata.Features{}}
 	f.BoolVar(&o.Private, "private", false, "keep host names, addresses and paths")
 	f.StringVar(&o.Published, "published", "", "also show the runs and fits in this `directory` of figures, labelled as published")
 	f.Func("distribution", "show the latency distribution of this `record` at first; may be repeated", func(path string) error {

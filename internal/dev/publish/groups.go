@@ -10,7 +10,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"raftrig/internal/report/scaling"
+	"raftrig/internal/report/chart"
+	"raftrig/internal/study/groups"
 )
 
 // groups publishes the comparison with many Raft groups. Its file has the cells of each set in
@@ -23,12 +24,12 @@ func (f files) groups(dir string) error {
 	} else if err != nil {
 		return err
 	}
-	var cells scaling.Set
+	var cells groups.Set
 	var setting string
 	for text := range bytes.Lines(data) {
 		var line struct {
 			Kind, Setting string
-			scaling.Cell
+			groups.Cell
 		}
 		if err := json.Unmarshal(text, &line); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
@@ -40,8 +41,8 @@ func (f files) groups(dir string) error {
 	if cells == nil {
 		return nil
 	}
-	f[filepath.Join(dir, "groups.svg")] = cells.Chart(setting, scaling.IdleCPU, scaling.Throughput, scaling.LongestOutage, scaling.RestartAll).File()
-	for _, q := range scaling.Questions {
+	f[filepath.Join(dir, "groups.svg")] = chart.LinesOf(cells.Chart(setting, groups.IdleCPU, groups.Throughput, groups.LongestOutage, groups.RestartAll)).File()
+	for _, q := range groups.Questions {
 		if q.Marker != "" {
 			err = cmp.Or(err, f.table(filepath.Join(dir, "../docs/groups-results.md"), q.Marker, cells.Tables(q)...))
 		}

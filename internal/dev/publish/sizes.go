@@ -48,7 +48,7 @@ func (f files) sizes(dir, page string) error {
 					runs.Add(run)
 				}
 			}
-			row = append(row, cell.Markdown(runs.String()), runs.CPU())
+			row = append(row, cell.Markdown(runs.String()), runs.CPU().String())
 		}
 		return row
 	})

@@ -23,7 +23,7 @@ import (
 	"time"
 
 	"raftrig/internal/analysis/sizing"
-	"raftrig/internal/report/sizes"
+	"raftrig/internal/study/size"
 	"raftrig/internal/system/exit"
 	"raftrig/record"
 )
@@ -119,7 +119,7 @@ func (m method) trial(ctx context.Context, out io.Writer) error {
 // measure uses the commands as a user would. name keeps a plan apart from one that has failed.
 func (m method) measure(ctx context.Context, dir string, load []string, name string) (estimate sizing.State, full *record.Run, err error) {
 	product, options := load[0], slices.Concat(load[1:], strings.Fields(m.Common))
-	var report sizes.Report
+	var report size.Report
 	if err := raftrig(ctx, dir, &report, []string{"choose", "PRODUCTS=" + product, "NAME=" + name}, options, strings.Fields(m.Quarter)); err != nil {
 		return estimate, nil, err
 	}

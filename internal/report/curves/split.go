@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"raftrig/internal/analysis/figures"
 	"raftrig/internal/analysis/zone"
 	"raftrig/internal/render"
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/display"
 	"raftrig/record"
 )
@@ -22,25 +22,22 @@ func (s Set) split() render.Document {
 		return nil
 	}
 	rates, apart := s.rates(), []results.Requests{results.Writes, results.Reads}
-	rows := render.Table{append([]string{"product", "requests"}, results.Map(rates, func(rate int64) string { return "at " + perSecond(rate) })...)}
+	t := table.Table{Header: append([]string{"product", "requests"}, results.Map(rates, func(rate int64) string { return "at " + perSecond(rate) })...)}
 	timings := map[results.Requests][]results.Timing{}
 	for _, w := range mixed {
 		splits := results.Map(rates, w.splitAt)
 		for _, q := range apart {
-			row := []string{w.Product, string(q)}
-			for _, split := range splits {
-				row, timings[q] = append(row, split.cell(q)), append(timings[q], split.Of(q))
-			}
-			rows = append(rows, row)
+			t.Add([]string{w.Product, string(q)}, results.Map(splits, func(at atRate) table.Cell { return at.cell(q) })...)
+			timings[q] = append(timings[q], results.Map(splits, func(at atRate) results.Timing { return q.Timing(at.runs...) })...)
 		}
 	}
 	floors := results.Distinct(apart, func(q results.Requests) string { return q.FloorNote(timings[q], display.Latency) })
-	return render.Document{rows, append(render.Notes{"Writes and reads have p50 / p99 in ms, and in parentheses p50 over their own floor."}, floors...)}
+	return render.Document{t, append(render.Notes{"Writes and reads have p50 / p99 in ms, and in parentheses p50 over their own floor."}, floors...)}
 }
 
 // atRate is the result of a sweep's runs at one rate.
 type atRate struct {
-	results.Split
+	runs    []*record.Run
 	invalid bool
 }
 
@@ -53,17 +50,25 @@ func (w Sweep) splitAt(rate int64) atRate {
 	if slices.Contains(runs, nil) { // the others may not have the median
 		return atRate{}
 	}
-	return atRate{results.SplitOf(runs...), w.Points[i].Invalid()}
+	return atRate{runs, w.Points[i].Invalid()}
 }
 
-func (s atRate) cell(q results.Requests) string {
-	t := s.Of(q)
-	if t.P50US == 0 {
-		return "-"
+func (s atRate) cell(q results.Requests) table.Cell {
+	latency := func(rank float64) table.Value {
+		v := table.Percentile(q, rank).In(cellFormat).Measure(s.runs...)
+		v.Invalid = s.invalid
+		return v
 	}
-	text := t.P50Bound.Relation() + figures.Milliseconds(t.P50US) + " / " + t.P99Bound.Relation() + figures.Milliseconds(t.P99US) + t.Multiple()
+	p50 := latency(50)
+	if !p50.Known() {
+		return table.Unknown()
+	}
+	cell := append(table.Cell{p50, table.Text(" / "), latency(99)}, table.OverFloor(p50.Value)...)
 	if s.invalid {
-		text += " INVALID"
+		return cell.Then(" INVALID")
 	}
-	return text
+	return cell
 }
+
+// cellFormat is the format of latencies in tables of several sweeps.
+var cellFormat = table.Milliseconds.Marked(table.Relations)

@@ -13,10 +13,10 @@ import (
 	"strings"
 	"time"
 
-	"raftrig/internal/analysis/tuning"
 	"raftrig/internal/analysis/zone"
 	"raftrig/internal/option"
 	"raftrig/internal/option/repeat"
+	"raftrig/internal/results/saved"
 	"raftrig/internal/system/osfile"
 	"raftrig/internal/system/owned"
 	"raftrig/internal/text/listing"
@@ -102,7 +102,7 @@ func (f *finder) visit(path string, levels int) {
 		switch below := filepath.Join(path, e.Name()); {
 		case filepath.Ext(below) == ".csv" && osfile.IsRegular(below):
 			tables = append(tables, below)
-		case levels > 0 && e.Type()&(fs.ModeDir|fs.ModeSymlink) != 0 && !strings.HasSuffix(below, tuning.RunsSuffix):
+		case levels > 0 && e.Type()&(fs.ModeDir|fs.ModeSymlink) != 0 && !strings.HasSuffix(below, saved.RunsSuffix):
 			f.visit(below, levels-1)
 		}
 	}

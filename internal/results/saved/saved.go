@@ -1,5 +1,6 @@
 // Package saved has the result of a command that makes several runs, as it is kept for the report
-// page: what the terminal showed, and the records behind it. Its texts name no host.
+// page: the tables and texts that the terminal showed, its charts, and the records behind it.
+// Its texts name no host.
 package saved
 
 import (
@@ -12,12 +13,23 @@ import (
 
 	"raftrig/internal/render"
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/textfile"
 	"raftrig/record"
 )
 
-// Suffix ends the name of its file.
-const Suffix = ".result"
+const (
+	// Suffix ends the name of its file.
+	Suffix = ".result"
+	// TuningSuffix ends that of the file in which tune also keeps its JSON.
+	TuningSuffix = ".tuning"
+	// RunsSuffix ends that of a folder with the records of a search. Readers of records skip it, because
+	// those runs are short and have settings that nobody chose.
+	RunsSuffix = ".runs"
+)
+
+// Suffixes are those of all files that contain a result, and no record.
+var Suffixes = []string{Suffix, TuningSuffix}
 
 // maxBytes holds a plan of the most runs.
 const maxBytes = 16 << 20
@@ -25,6 +37,8 @@ const maxBytes = 16 << 20
 // Result is that of one command.
 type Result struct {
 	Command string `json:"command"`
+	// Title names the kind of result, if the command has several.
+	Title string `json:"title,omitempty"`
 	// Name is the plan's NAME, if the user gave one.
 	Name     string   `json:"name,omitempty"`
 	Products []string `json:"products"`
@@ -38,18 +52,10 @@ type Result struct {
 	Lacks  []string `json:"lacks,omitempty"`
 	Blocks []Block  `json:"blocks"`
 	Runs   []Run    `json:"runs"`
-	// Rates are those that choose has confirmed, by product.
-	Rates map[string]Rate `json:"rates,omitempty"`
-	// Cells are the figures of compare with RAFT_GROUPS, as a scaling.Set.
-	Cells jsontext.Value `json:"cells,omitempty"`
-	// Sizes are the figures of choose with RATE, as a sizes.Report.
-	Sizes jsontext.Value `json:"sizes,omitempty"`
-}
-
-// Rate is in requests per second.
-type Rate struct {
-	PerS  int64         `json:"per_s"`
-	Bound results.Bound `json:"bound,omitempty"`
+	// Charts are the command's own. Without any, the page draws the figures of its runs.
+	Charts []table.Chart `json:"charts,omitempty"`
+	// Unknown has the keys that only other releases write, as a JSON object.
+	Unknown jsontext.Value `json:",embed"`
 }
 
 // Run names a record. In the file, its path is relative to the file's folder.
@@ -61,11 +67,21 @@ type Run struct {
 
 // Block is a [render.Block]. One of its fields is set.
 type Block struct {
-	Heading string     `json:"heading,omitempty"`
-	Lines   []string   `json:"lines,omitempty"`
-	Notes   []string   `json:"notes,omitempty"`
-	Code    []string   `json:"code,omitempty"`
-	Table   [][]string `json:"table,omitempty"`
+	Heading string   `json:"heading,omitempty"`
+	Lines   []string `json:"lines,omitempty"`
+	Notes   []string `json:"notes,omitempty"`
+	Code    []string `json:"code,omitempty"`
+	// Figures is a table of figures, and Table one of text.
+	Figures *table.Table `json:"figures,omitempty"`
+	Table   [][]string   `json:"table,omitempty"`
+}
+
+// Printed returns the rows of either kind of table as text, with the header first.
+func (b Block) Printed() [][]string {
+	if b.Figures != nil {
+		return b.Figures.Print()
+	}
+	return b.Table
 }
 
 // Blocks returns those of a document that are not empty, with each text passed through hide.
@@ -84,12 +100,14 @@ func Blocks(d render.Document, hide func(string) string) (all []Block) {
 			b.Code = texts(block)
 		case render.Source:
 			b.Code = texts([]string{string(block)})
+		case table.Table:
+			b.Figures = new(block.MapText(hide))
 		case render.Table:
 			b.Table = results.Map(block, texts)
 		case render.Styled:
 			b.Table = results.Map(block.Rows, texts)
 		}
-		if len(b.Heading)+len(b.Lines)+len(b.Notes)+len(b.Code)+len(b.Table) > 0 {
+		if len(b.Heading)+len(b.Lines)+len(b.Notes)+len(b.Code)+len(b.Printed()) > 0 {
 			all = append(all, b)
 		}
 	}

@@ -2,6 +2,7 @@ package table
 
 import (
 	"math"
+	"strings"
 
 	"raftrig/internal/results"
 	"raftrig/record"
@@ -44,6 +45,12 @@ type Figure struct {
 	Better  Direction `json:"better,omitempty"`
 	// Of measures runs with equal settings. It is nil for a figure that an analysis computes, such as an estimate.
 	Of func(runs ...*record.Run) results.Value `json:"-"`
+}
+
+// KeyOf makes a key of a figure's name: that of "disk B/write" is disk_b_per_write.
+func KeyOf(name string) string {
+	words := strings.NewReplacer("/", " per ", ",", " ", "'", "").Replace(strings.ToLower(name))
+	return strings.Join(strings.Fields(words), "_")
 }
 
 // PerRun makes a Figure.Of from the sample of one run. Several are combined by [results.Pool].

@@ -15,7 +15,7 @@ import (
 // The zero value prints whole numbers.
 type Format struct {
 	Notation Notation `json:"notation,omitempty"`
-	// Decimals are those of the notations Fixed, RoundedUp and Change.
+	// Decimals are those of the notations Fixed, Trimmed, RoundedUp, RoundedDown and Change.
 	Decimals int `json:"decimals,omitzero"`
 	// A sample is multiplied by Times and divided by Per to get the unit that is printed. 0 stands for 1.
 	Times float64 `json:"times,omitzero"`
@@ -30,10 +30,12 @@ type Notation string
 
 // The notations, with examples.
 const (
-	Fixed     Notation = ""           // 1234.50
-	Trimmed   Notation = "trimmed"    // 1234.5, with at most three decimals
-	RoundedUp Notation = "rounded-up" // 0.77 for 0.761, so that an upper bound stays one
-	Change    Notation = "change"     // +12.5
+	Fixed       Notation = ""             // 1234.50
+	Whole       Notation = "whole"        // 1235 for 1234.5, where Fixed rounds to the even number
+	Trimmed     Notation = "trimmed"      // 1234.5
+	RoundedUp   Notation = "rounded-up"   // 0.77 for 0.761, so that an upper bound stays one
+	RoundedDown Notation = "rounded-down" // 0.76 for 0.769
+	Change      Notation = "change"       // +12.5
 
 	TwoDigits    Notation = "2-digits"        // 0.25, 2.5, 1234
 	ThreeDigits  Notation = "3-digits"        // 0.25, 2.54, 1234, and a dash for 0
@@ -103,10 +105,14 @@ func (f Format) Number(sample float64) string {
 // write uses Fixed for a notation that only a later release knows.
 func (n Notation) write(x float64, decimals int) string {
 	switch n {
+	case Whole:
+		return shortest(math.Round(x))
 	case Trimmed:
-		return shortest(math.Round(x*1e3) / 1e3)
+		return trimmed(x, decimals)
 	case RoundedUp:
 		return shortest(math.Ceil(x*math.Pow10(decimals)) / math.Pow10(decimals))
+	case RoundedDown:
+		return shortest(math.Floor(x*math.Pow10(decimals)) / math.Pow10(decimals))
 	case Change:
 		return fmt.Sprintf("%+.*f", decimals, x)
 	case TwoDigits:
@@ -139,6 +145,11 @@ func (n Notation) write(x float64, decimals int) string {
 func fixed(x float64, decimals int) string { return strconv.FormatFloat(x, 'f', decimals, 64) }
 
 func shortest(x float64) string { return fixed(x, -1) }
+
+func trimmed(x float64, decimals int) string {
+	rounded, _ := strconv.ParseFloat(fixed(x, decimals), 64) // it is a valid number
+	return shortest(rounded)
+}
 
 func roundToTwoDigits(x float64) float64 {
 	rounded, _ := strconv.ParseFloat(fmt.Sprintf("%.2g", x), 64) // Sprintf writes only valid numbers
@@ -174,7 +185,7 @@ func amount(x float64) string {
 	if rounded >= 1000 {
 		return rate(rounded)
 	}
-	return strings.TrimSuffix(strings.TrimRight(fixed(rounded, 3), "0"), ".")
+	return trimmed(rounded, 3)
 }
 
 func rate(perS float64) string {

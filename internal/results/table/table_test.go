@@ -21,7 +21,8 @@ func TestNotations(t *testing.T) {
 	}{
 		{Format{}, 1234.6, "1235"},
 		{Format{Decimals: 2, Suffix: " s"}, 1.5, "1.50 s"},
-		{Format{Notation: Trimmed}, 1.23456, "1.235"},
+		{Format{Notation: Trimmed, Decimals: 3}, 1.20004, "1.2"},
+		{Format{Notation: RoundedDown}, 1.9, "1"},
 		{Format{Notation: RoundedUp, Decimals: 2}, 0.761, "0.77"},
 		{Format{Notation: Change, Decimals: 1}, 12.5, "+12.5"},
 		{Format{Notation: TwoDigits, Times: 100}, 0.0254, "2.5"},

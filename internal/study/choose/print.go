@@ -1,13 +1,10 @@
 package choose
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"raftrig/internal/analysis/figures"
-	"raftrig/internal/analysis/zone"
 	"raftrig/internal/render"
 	"raftrig/internal/results"
 	"raftrig/internal/text/display"
@@ -57,41 +54,6 @@ func (c *Strategy) readsNote() string {
 		text += " In parentheses is p50 over the floor of those requests. " + strings.Join(floors, " ")
 	}
 	return text
-}
-
-// table has a row per product. With reads, its writes and its reads have rows of their own.
-func (c *Strategy) table(products []*product) render.Table {
-	header := []string{"product", "req/s at " + c.SLO.String(), "failed at", "faster than", "p50 at half", "p99 at half", "cores", "memory", "failover", "durability"}
-	p50 := slices.Index(header, "p50 at half")
-	table := render.Table{results.Labeled(header, "requests", c.Reads)}
-	for _, p := range products {
-		for i, q := range results.Rows(c.Reads) {
-			row := p.row()
-			if i > 0 && p.Half == (results.Split{}) {
-				break
-			} else if i > 0 {
-				clear(row[1:])
-			}
-			if q != results.All {
-				row[p50], row[p50+1] = p.latencies(p.Half.Of(q))
-			}
-			table = append(table, results.Labeled(row, q, c.Reads))
-		}
-	}
-	return table
-}
-
-// latencies formats those of the run at half the rate.
-func (p *product) latencies(t results.Timing) (p50, p99 string) {
-	format := func(us float64, bound results.Bound, suffix string) string {
-		if us == 0 {
-			return "-"
-		} else if p.HalfInvalid {
-			suffix += ", INVALID"
-		}
-		return bound.Relation() + display.Latency(us) + suffix
-	}
-	return format(t.P50US, t.P50Bound, t.Multiple()), format(t.P99US, t.P99Bound, "")
 }
 
 // summary returns a headline and the lines that support it.
@@ -160,37 +122,4 @@ func (p *product) summary(slo record.SLO) []string {
 		add("error: %s", p.Error)
 	}
 	return append(lines, p.Quick.Lines()...)
-}
-
-func (p *product) row() []string {
-	rate, failed, cores, memory := "-", "-", "-", "-"
-	if r := p.Confirmed; r != nil {
-		if rate = zone.FormatEdge(&r.Rate, r.AtLeast != ""); p.RemoteLeader {
-			rate += figures.RemoteLeaderNote
-		}
-	}
-	if p.search != nil { // a rate may have failed although none is confirmed
-		if lowest := p.search.Result().LowestFailed; lowest > 0 {
-			failed = ladder.FormatRate(lowest)
-		}
-	}
-	p50, p99 := p.latencies(results.Timing{P50US: float64(p.HalfP50US), P99US: float64(p.HalfP99US), P50Bound: p.HalfBound, P99Bound: p.HalfBound})
-	if p.LeaderCores > 0 {
-		cores = fmt.Sprintf("%.2f, %.2f", p.LeaderCores, p.OtherCores)
-	}
-	if p.MemoryBytes > 0 {
-		memory = fmt.Sprintf("%d MiB", p.MemoryBytes>>20)
-	}
-	return []string{p.Product, rate, failed, cmp.Or(strings.Join(p.Above, " "), "-"), p50, p99, cores, memory, p.outageCell(), cmp.Or(p.Durable, p.Log, "-")}
-}
-
-func (p *product) outageCell() string {
-	if len(p.Outages) == 0 || p.Broken != "" {
-		return "-"
-	}
-	text := p.Outage().Format(func(s float64) string { return fmt.Sprintf("%.1f s", s) })
-	if p.OutagesInvalid {
-		text += ", INVALID"
-	}
-	return text
 }

@@ -124,7 +124,7 @@ func (c *Strategy) SoFar() [][]string {
 	rows := [][]string{{"product", "runs", "highest rate met", "lowest missed", "failover"}}
 	for _, p := range c.products {
 		met, missed := p.highestMet(), cmp.Or(p.rates(ratesearch.Missed, searchPhases...)...)
-		row := []string{p.Product, fmt.Sprint(p.Runs), rate(met), rate(missed), p.outageCell()}
+		row := []string{p.Product, fmt.Sprint(p.Runs), rate(met), rate(missed), p.outageCell().String()}
 		if p.Broken != "" {
 			row[2], row[3] = "VIOLATED", "-"
 		}

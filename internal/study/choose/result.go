@@ -41,8 +41,9 @@ type product struct {
 
 	rank        rank.Class
 	search      *ratesearch.Search
-	half        *record.Run
-	peak        float64 // closed-loop throughput, for the curve
+	half        *record.Run // the latest run at half of a candidate
+	atHalfRate  *record.Run // that run, once its candidate is the confirmed rate
+	peak        float64     // closed-loop throughput, for the curve
 	curve       []ratesearch.Trial
 	crashes     map[string][]*record.Run // by kind
 	failed      map[string]bool          // by part
@@ -255,6 +256,7 @@ func (p *product) concludeRate() {
 		p.LeaderCores, p.OtherCores, p.HalfInvalid = cores(results.LeaderCPU(run)), cores(results.FollowerCPU(run)), !run.Verdict.Valid
 		p.HalfBound, p.Half = results.Latency(50, run).Bound, results.SplitOf(run)
 		p.MemoryBytes, _ = run.Memory()
+		p.atHalfRate = run
 	}
 }
 

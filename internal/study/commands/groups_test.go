@@ -12,6 +12,7 @@ import (
 	"raftrig/internal/option/spec"
 	"raftrig/internal/report"
 	"raftrig/internal/study"
+	"raftrig/internal/study/pagedata"
 	"raftrig/record"
 )
 
@@ -146,7 +147,7 @@ func TestPageHasTheCommandsChartOfGroups(t *testing.T) {
 			l.edit = func(_ study.Job, run *record.Run) { run.Knobs.Groups = 16 }
 		}
 		l.raftrig("compare PRODUCTS=slow,fast " + line).expect(0)
-		r, err := report.Open(t.Context(), []string{l.path("results")}, report.Options{})
+		r, err := report.Open(t.Context(), []string{l.path("results")}, report.Options{Features: pagedata.Features{}})
 		if err != nil || r.Write(l.path("page.html")) != nil || len(r.Entries) != 1 {
 			t.Fatal(line, err)
 		}

@@ -19,6 +19,7 @@ import (
 	"raftrig/internal/report"
 	runreport "raftrig/internal/report/summary"
 	"raftrig/internal/results"
+	"raftrig/internal/study/pagedata"
 	"raftrig/internal/system/exit"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -90,7 +91,7 @@ func expectReadable(t *testing.T, path string) {
 func figuresOf(t *testing.T, dir string) map[string]string {
 	pattern := dir + "/*.json"
 	paths, _ := filepath.Glob(pattern)
-	page, err := report.Open(t.Context(), paths, report.Options{Private: true})
+	page, err := report.Open(t.Context(), paths, report.Options{Features: pagedata.Features{}, Private: true})
 	fitted, fitErr := predict.Read(dir)
 	if err != nil || fitErr != nil || page.Notes != nil || len(page.Runs) != len(paths) {
 		t.Fatal(err, fitErr, page)

@@ -22,6 +22,7 @@ import (
 	"raftrig/internal/study"
 	"raftrig/internal/study/compare"
 	"raftrig/internal/study/operations"
+	"raftrig/internal/study/pagedata"
 	"raftrig/internal/study/recheck"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -44,7 +45,7 @@ func (l *lab) sweeps() []string {
 
 // page returns the report page of the lab's records and sweeps.
 func (l *lab) page() outcome {
-	r, err := report.Open(l.Context(), append(l.sweeps(), l.records...), report.Options{Private: true})
+	r, err := report.Open(l.Context(), append(l.sweeps(), l.records...), report.Options{Features: pagedata.Features{}, Private: true})
 	if err != nil || r.Write(l.path("page.html")) != nil {
 		l.Fatal("no page: ", err)
 	}

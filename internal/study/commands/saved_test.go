@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"path/filepath"
@@ -8,7 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/saved"
+	"raftrig/internal/results/table"
 	"raftrig/internal/study"
 	"raftrig/record"
 )
@@ -40,8 +43,8 @@ func TestResultIsSavedAsShown(t *testing.T) {
 		if !strings.HasPrefix(r.Answer, want.answer) || r.Repeat != want.repeat || r.Problem != "" {
 			t.Errorf("%s: answer %q, command %q, problem %q", line, r.Answer, r.Repeat, r.Problem)
 		}
-		table := r.Blocks[slices.IndexFunc(r.Blocks, func(b saved.Block) bool { return b.Table != nil })].Table
-		for _, row := range table {
+		first := r.Blocks[slices.IndexFunc(r.Blocks, func(b saved.Block) bool { return b.Figures != nil })]
+		for _, row := range first.Printed() {
 			if text := strings.Join(strings.Fields(strings.Join(row, " ")), " "); !strings.Contains(shown, text) {
 				t.Errorf("%s: the terminal did not show %q", line, text)
 			}
@@ -52,6 +55,67 @@ func TestResultIsSavedAsShown(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestSavedFigureHasItsSamplesAndRuns(t *testing.T) {
+	for line, want := range map[string]struct {
+		lab  func(*testing.T) *lab
+		key  string
+		runs int
+	}{
+		"compare PRODUCTS=fast RATE=500 ONLY=moderate":              {newLab, "p99_us", 1},
+		"compare PRODUCTS=fast RATE=500 ONLY=active RAFT_GROUPS=16": {groupsLab, "active_p99_us", 1},
+		"choose SLO=p99<9ms PRODUCTS=slow ONLY=rate":                {newLab, "p99_us", 1},
+		"choose SLO=p99<9ms PRODUCTS=fast RATE=400":                 {sizingLab, "write.p99_us", 1},
+		"ab slow B=stock PAIRS=7":                                   {newLab, "p99_us", 7},
+	} {
+		l := want.lab(t)
+		l.raftrig(line).expect(0)
+		r, _ := l.onlySaved()
+		v := firstValue(r, want.key)
+		if v.Figure.Unit != table.Microseconds || v.Figure.Better != table.Lower || len(v.Samples) != want.runs || len(v.Runs) != want.runs {
+			t.Errorf("%s: got %#v, want a latency from %d runs", line, v, want.runs)
+			continue
+		}
+		var measured []float64
+		for _, named := range r.Runs {
+			run, err := record.Read(named.Record)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if slices.ContainsFunc(v.Runs, run.Started.Equal) {
+				measured = append(measured, results.Latency(99, run).Median())
+			}
+		}
+		if slices.Sort(measured); !slices.Equal(v.Samples, measured) {
+			t.Errorf("%s: the samples are %v, but the runs that they name have %v", line, v.Samples, measured)
+		}
+	}
+}
+
+// firstValue returns the zero value if no table has the figure.
+func firstValue(r *saved.Result, key string) table.Value {
+	for _, b := range r.Blocks {
+		for _, row := range cmp.Or(b.Figures, new(table.Table)).Rows {
+			for _, v := range slices.Concat(row.Cells...).Values() {
+				if v.Figure.Key == key {
+					return v
+				}
+			}
+		}
+	}
+	return table.Value{}
+}
+
+// A stalled client delays the tail, and leaves the median alone.
+func TestChooseMarksEachPercentileWithItsOwnBound(t *testing.T) {
+	l := newLab(t)
+	l.edit = func(_ study.Job, run *record.Run) {
+		for i, p := range run.Latency.Percentiles {
+			run.Latency.Percentiles[i].AtMost = p.Rank >= 99
+		}
+	}
+	l.raftrig("choose SLO=p99<9ms PRODUCTS=slow ONLY=rate").expect(0, `^slow .* \d\S* [um]s +<=\d\S* [um]s `)
 }
 
 func TestResumedPlanReplacesItsSavedResult(t *testing.T) {

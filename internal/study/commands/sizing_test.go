@@ -14,6 +14,7 @@ import (
 	"raftrig/internal/report"
 	"raftrig/internal/study"
 	"raftrig/internal/study/engine"
+	"raftrig/internal/study/pagedata"
 	"raftrig/internal/system/exit"
 	"raftrig/record"
 )
@@ -48,7 +49,7 @@ func TestChooseSizesTheNodes(t *testing.T) {
 	if r, _ := l.onlySaved(); len(r.Runs) != len(l.made) {
 		t.Errorf("saved %v of %q", r.Runs, l.made)
 	}
-	r, err := report.Open(t.Context(), []string{l.path("results")}, report.Options{})
+	r, err := report.Open(t.Context(), []string{l.path("results")}, report.Options{Features: pagedata.Features{}})
 	charts, _ := filepath.Glob(l.path("results/choose/*.svg"))
 	if err != nil || r.Write(l.path("page.html")) != nil || len(charts) != 1 || r.Entries[0].Title != "Sizing: slow, fast" {
 		t.Fatal(err, charts)

@@ -36,7 +36,7 @@ func (y *Strategy) document(products []Result) (d render.Document) {
 			continue
 		}
 		members = byMedian(members, apart(members)[0])
-		d = append(d, class.title, y.rows(members))
+		d = append(d, class.title, y.table(members))
 		notes = append(notes, y.findings(members)...)
 		for _, r := range members {
 			notes = append(notes, r.caveats()...)
@@ -128,65 +128,6 @@ func setting(products []Result) string {
 		return text + fmt.Sprintf(" Floor: %s.", milliseconds(floors[0]))
 	}
 	return text + fmt.Sprintf(" Floors: %s to %s.", figures.Milliseconds(slices.Min(floors)), milliseconds(slices.Max(floors)))
-}
-
-// rows has a row per product. With reads, its writes and its reads have rows of their own.
-func (y *Strategy) rows(products []Result) render.Table {
-	header := []string{"product", "at " + figures.Rate(float64(max(1, y.Rate/10))) + "/s", "at " + figures.Rate(float64(y.Rate)) + "/s", "ceiling", "limited by", "syncs", "packets", "bytes"}
-	if products[0].hasDisk() {
-		header = append(header, "disk B/B")
-	}
-	reads := products[0].Reads
-	rows := render.Table{results.Labeled(header, "requests", reads)}
-	for _, r := range products {
-		for i, q := range results.Rows(reads) {
-			row := make([]string, len(header))
-			copy(row, []string{r.name(), r.latency(r.Light, q), r.latency(r.Moderate, q)})
-			if i == 0 {
-				copy(row[3:], r.totals())
-			}
-			rows = append(rows, results.Labeled(row, q, reads))
-		}
-	}
-	return rows
-}
-
-func (r Result) name() string {
-	if slices.ContainsFunc([]*Measurement{r.Light, r.Moderate, r.Ceiling}, func(m *Measurement) bool { return m != nil && m.RemoteLeader }) {
-		return r.Product + figures.RemoteLeaderNote
-	}
-	return r.Product
-}
-
-// totals returns the cells that only all requests together have.
-func (r Result) totals() []string {
-	m, highest := cmp.Or(r.Moderate, new(Measurement)), r.Highest().Format(perSecond)
-	if r.Ceiling != nil && !r.Ceiling.valid() {
-		highest = "INVALID"
-	}
-	return []string{highest, cmp.Or(r.LimitedBy, "-"),
-		figures.Digits(cmp.Or(m.SyncsPerWrite, m.SyncsPerRequest)), figures.Digits(cmp.Or(m.PacketsPerWrite, m.PacketsPerRequest)),
-		figures.Digits(cmp.Or(m.BytesPerWrite, m.BytesPerRequest)), figures.Digits(cmp.Or(r.Ceiling, r.Moderate, r.Light).WriteAmplification)}
-}
-
-func (r Result) latency(m *Measurement, q results.Requests) string {
-	switch {
-	case m == nil:
-		return "-"
-	case !m.valid():
-		return "INVALID"
-	}
-	// A saturated host has a sentence of its own.
-	t := m.timing(q)
-	text := t.P50Bound.If(!m.CPULimited || t.P50Bound == results.AtLeast).Mark(figures.Milliseconds(t.P50US)) + " / " +
-		t.P99Bound.If(!m.CPULimited || t.P99Bound == results.AtLeast).Mark(figures.Milliseconds(t.P99US))
-	if slices.Contains(results.Apart(r.Reads), q) { // a mix has no floor
-		text += t.Multiple()
-	}
-	if m.Cold {
-		text += ", cold"
-	}
-	return text
 }
 
 // medianName names the p50 of some requests in a sentence.

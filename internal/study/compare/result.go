@@ -3,6 +3,7 @@ package compare
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"raftrig/internal/analysis/explain"
 	"raftrig/internal/report/summary"
@@ -72,6 +73,10 @@ type Measurement struct {
 	Invalid   []string          `json:"invalid,omitempty"`
 	Record    string            `json:"record"`
 	Diagnosis *record.Diagnosis `json:"diagnosis,omitempty"`
+
+	// started names the run. With REPEATS, startedOf names those from which the writes and the reads are.
+	started   time.Time
+	startedOf map[results.Requests]time.Time
 }
 
 func (m *Measurement) valid() bool { return m != nil && m.Invalid == nil }
@@ -109,7 +114,7 @@ func measurementOf(r study.Result) *Measurement {
 		Throughput: r.Throughput(), Timing: results.All.Timing(r.Run), Split: results.SplitOf(r.Run),
 		SyncsPerWrite: cost.Syncs, PacketsPerWrite: cost.Packets, BytesPerWrite: cost.Bytes,
 		CPULimited: limited, RemoteLeader: r.Cluster.RemoteLeader() != nil, Cold: r.Run.Cold() != "", Invalid: r.Row.Invalid(), Record: r.Row.Record,
-		WriteAmplification: r.WriteAmplification(), Diagnosis: explain.Run(r.Run),
+		WriteAmplification: r.WriteAmplification(), Diagnosis: explain.Run(r.Run), started: r.Started,
 	}
 	m.FloorUS = float64(r.Floor()) / 1e3 // also without a p50
 	if r.Knobs.Reads > 0 {
@@ -134,7 +139,9 @@ func medianOf(all []study.Result, kind string) *Measurement {
 		return sorted[len(sorted)/2]
 	}
 	median := middle(results.All)
-	median.Split = results.Split{Writes: middle(results.Writes).Writes, Reads: middle(results.Reads).Reads}
+	writes, reads := middle(results.Writes), middle(results.Reads)
+	median.Split = results.Split{Writes: writes.Writes, Reads: reads.Reads}
+	median.startedOf = map[results.Requests]time.Time{results.Writes: writes.started, results.Reads: reads.started}
 	median.RepeatsP50US = slices.Sorted(slices.Values(results.Map(usable, func(m *Measurement) float64 { return m.P50US })))
 	return median
 }

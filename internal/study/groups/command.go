@@ -1,6 +1,7 @@
 // Package groups is the strategy of raftrig compare with RAFT_GROUPS. Each product gets a fresh
-// cluster for each number of groups, which makes one run per scaling.Part and a search for the ceiling.
+// cluster for each number of groups, which makes one run per Part and a search for the ceiling.
 //
+// The figures, tables and chart show how costs and outages grow with the number of groups.
 // A run that fails is a result, because it shows where a product's limit is.
 package groups
 
@@ -14,9 +15,9 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
-	"raftrig/internal/report/scaling"
 	"raftrig/internal/results"
 	"raftrig/internal/results/quick"
+	"raftrig/internal/results/table"
 	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
 	"raftrig/record"
@@ -27,15 +28,15 @@ const activeRate = 500
 
 // Compare implements [study.Func].
 func Compare(ctx context.Context, c *study.Command) (render.Result, error) {
-	only := study.Only(c, scaling.Parts, study.Default(c, scaling.Parts, []scaling.Part{scaling.Idle, scaling.Active, scaling.Failover}))
+	only := study.Only(c, Parts, study.Default(c, Parts, []Part{Idle, Active, Failover}))
 	y := &strategy{
 		command: c, counts: option.GroupCounts(c.Options), rate: c.Rate(option.RATE, option.RateForApply(c.Options, activeRate)), window: c.Window(study.Default(c, 10*time.Second, 4*time.Second)),
-		parts: results.Where(scaling.Parts, func(p scaling.Part) bool { return slices.Contains(only, p) }), failures: map[cluster]map[scaling.Part]string{},
+		parts: results.Where(Parts, func(p Part) bool { return slices.Contains(only, p) }), failures: map[cluster]map[Part]string{},
 	}
 	switch {
 	case c.Options.Given(option.REPEATS):
 		return nil, exit.Usagef("REPEATS: with RAFT_GROUPS, each figure is one run: repeat the command instead")
-	case c.Options.Given(option.DURABLE) && c.Options.Text(option.DURABLE) == record.Memory && slices.Contains(y.parts, scaling.Restart):
+	case c.Options.Given(option.DURABLE) && c.Options.Text(option.DURABLE) == record.Memory && slices.Contains(y.parts, Restart):
 		return nil, exit.Usagef("DURABLE=memory: a restarted cluster needs its log: use written or synced, or leave restart out of ONLY")
 	}
 	// A product is skipped only if it has no groups at all.
@@ -57,34 +58,34 @@ func Compare(ctx context.Context, c *study.Command) (render.Result, error) {
 
 // describe notes a product's design, and the counts that it or the hosts cannot hold.
 func (y *strategy) describe(ctx context.Context, s *study.Subject) {
-	cell := scaling.Cell{Class: scaling.BySystem}
+	cell := Cell{Class: BySystem}
 	var native bool
 	if cell.Design, native = s.Engine.GroupDesign(ctx); !native {
-		cell.Class = scaling.ByAdapter
+		cell.Class = ByAdapter
 	} else if s.Library() {
-		cell.Class = scaling.ByLibrary
+		cell.Class = ByLibrary
 	}
 	y.designs = append(y.designs, cell)
 	for _, groups := range y.counts {
 		if why := s.Engine.CannotHold(ctx, groups); why != "" {
-			fmt.Fprintf(y.command.Progress, "SKIP %s: %s\n", scaling.Name(s.Name, groups), why)
-			y.failures[cluster{s, groups}] = map[scaling.Part]string{y.parts[0]: why}
+			fmt.Fprintf(y.command.Progress, "SKIP %s: %s\n", Name(s.Name, groups), why)
+			y.failures[cluster{s, groups}] = map[Part]string{y.parts[0]: why}
 		}
 	}
 }
 
 // result is the JSON of the command.
 type result struct {
-	Setting string      `json:"setting"`
-	Cells   scaling.Set `json:"cells"`
-	Chart   string      `json:"chart,omitempty"`
+	Setting string `json:"setting"`
+	Cells   Set    `json:"cells"`
+	Chart   string `json:"chart,omitempty"`
 	// Runs are each product's, in order.
 	Runs map[string][]study.Brief `json:"runs"`
 }
 
 // Report implements study.Strategy.
 func (y *strategy) Report() (render.Result, error) {
-	r := result{Setting: y.setting(), Cells: y.Cells(), Runs: map[string][]study.Brief{}}
+	r := result{Setting: y.setting(), Cells: y.cells(), Runs: map[string][]study.Brief{}}
 	for _, s := range y.subjects {
 		r.Runs[s.Name] = s.Briefs()
 	}
@@ -97,19 +98,24 @@ func (y *strategy) Report() (render.Result, error) {
 }
 
 // Answer implements study.Answerer.
-func (y *strategy) Answer() string { return y.Cells().Answer() }
+func (y *strategy) Answer() string { return y.cells().Answer() }
 
-// Cells implements study.GroupComparer.
-func (y *strategy) Cells() (all scaling.Set) {
+var _ study.Charter = (*strategy)(nil)
+
+// Charts implements study.Charter. It has no subtitle, because the page has the setting among the notes.
+func (y *strategy) Charts() []table.Chart { return []table.Chart{y.cells().Chart("")} }
+
+// cells has the figures of each product with each number of groups.
+func (y *strategy) cells() (all Set) {
 	for i, s := range y.subjects {
 		for _, groups := range y.counts {
-			runs := map[scaling.Part][]*record.Run{}
+			runs := map[Part][]*record.Run{}
 			if !s.Violated() && !s.Changed() {
 				for _, p := range y.parts {
 					runs[p] = study.Records(cluster{s, groups}.resultsOf(p))
 				}
 			}
-			c := scaling.CellOf(s.Name, groups, runs)
+			c := CellOf(s.Name, groups, runs)
 			c.Class, c.Design, c.Failures = y.designs[i].Class, y.designs[i].Design, y.failures[cluster{s, groups}]
 			all = append(all, c)
 		}
@@ -139,6 +145,6 @@ func (y *strategy) quickNote() *quick.Note {
 	if !y.command.Quick() {
 		return nil
 	}
-	omitted := results.Where(scaling.Parts, func(p scaling.Part) bool { return !slices.Contains(y.parts, p) })
-	return quick.New("each figure is one run, so run-to-run variation is unknown", results.Map(omitted, func(p scaling.Part) string { return "the " + string(p) })...)
+	omitted := results.Where(Parts, func(p Part) bool { return !slices.Contains(y.parts, p) })
+	return quick.New("each figure is one run, so run-to-run variation is unknown", results.Map(omitted, func(p Part) string { return "the " + string(p) })...)
 }

@@ -11,7 +11,6 @@ import (
 	"raftrig/internal/fault"
 	"raftrig/internal/option"
 	"raftrig/internal/option/spec"
-	"raftrig/internal/report/scaling"
 	"raftrig/internal/results"
 	"raftrig/internal/study"
 	"raftrig/loadgen"
@@ -23,13 +22,13 @@ import (
 type strategy struct {
 	command *study.Command
 	counts  []int
-	parts   []scaling.Part
+	parts   []Part
 	rate    int64
 	window  time.Duration
 
 	subjects []*study.Subject
-	designs  []scaling.Cell // by subject; only Class and Design are set
-	failures map[cluster]map[scaling.Part]string
+	designs  []Cell // by subject; only Class and Design are set
+	failures map[cluster]map[Part]string
 }
 
 // cluster is a product with a number of groups.
@@ -39,25 +38,25 @@ type cluster struct {
 }
 
 // kind names a run as "GROUPS PART", and that of a ceiling as "GROUPS ceiling THREADS".
-func (c cluster) kind(p scaling.Part) string { return fmt.Sprintf("%d %s", c.groups, p) }
+func (c cluster) kind(p Part) string { return fmt.Sprintf("%d %s", c.groups, p) }
 
-func (c cluster) resultsOf(p scaling.Part) []study.Result {
+func (c cluster) resultsOf(p Part) []study.Result {
 	return results.Where(c.Results, func(r study.Result) bool { return strings.HasPrefix(r.Kind, c.kind(p)) })
 }
 
 // threads is the next closed loop of the search for the ceiling; 0 at its end.
 func (c cluster) threads() int {
-	return results.Search(results.Map(study.Records(c.resultsOf(scaling.Ceiling)), results.StepOf)).NextInGroups()
+	return results.Search(results.Map(study.Records(c.resultsOf(Ceiling)), results.StepOf)).NextInGroups()
 }
 
 // todo returns the parts that a cluster still lacks. It has none after the failure of its first,
 // which is usually that of its start.
-func (y *strategy) todo(c cluster) []scaling.Part {
+func (y *strategy) todo(c cluster) []Part {
 	if y.failures[c][y.parts[0]] != "" {
 		return nil
 	}
-	return results.Where(y.parts, func(p scaling.Part) bool {
-		return y.failures[c][p] == "" && (len(c.resultsOf(p)) == 0 || p == scaling.Ceiling && c.threads() > 0)
+	return results.Where(y.parts, func(p Part) bool {
+		return y.failures[c][p] == "" && (len(c.resultsOf(p)) == 0 || p == Ceiling && c.threads() > 0)
 	})
 }
 
@@ -76,7 +75,7 @@ func (y *strategy) Next(s *study.Subject) (study.Job, bool) {
 // faultRate is low, so that an outage is that of elections and not of a backlog.
 func (y *strategy) faultRate() int64 { return min(y.rate, 100) }
 
-func (y *strategy) job(c cluster, p scaling.Part) study.Job {
+func (y *strategy) job(c cluster, p Part) study.Job {
 	job := study.Job{Kind: c.kind(p), Servers: spec.Servers{Groups: spec.Is(c.groups)}, Optional: true}
 	if study.ChosenForRestarts(c.Subject) == "" {
 		job.Servers.Durable.Set(record.Synced)
@@ -86,25 +85,25 @@ func (y *strategy) job(c cluster, p scaling.Part) study.Job {
 		active = min(given, active)
 	}
 	switch p {
-	case scaling.Idle:
-		job.Load, active = spec.OpenLoop(option.RateForApply(c.Options(), scaling.IdleRate)), 1
-	case scaling.Active:
+	case Idle:
+		job.Load, active = spec.OpenLoop(option.RateForApply(c.Options(), IdleRate)), 1
+	case Active:
 		job.Load = spec.OpenLoop(y.rate)
 		job.Load.Arrival.Set(loadgen.Poisson)
-	case scaling.Failover:
+	case Failover:
 		job.Load, window = spec.OpenLoop(y.faultRate()), time.Second
 		job.Load.Faults.Set(fault.MustParse("1s kill leader until served"))
-	case scaling.Restart:
+	case Restart:
 		job.Load, window = spec.OpenLoop(y.faultRate()), time.Second
 		job.Load.Faults.Set(fault.MustParse("1s restart nodes"))
-	case scaling.Ceiling:
+	case Ceiling:
 		job.Kind, job.Load, window = fmt.Sprint(job.Kind, " ", c.threads()), spec.ClosedLoop(c.threads()), window/2
 	}
 	job.Load.ActiveGroups.Set(active)
 	job.Load.Warmup.Set(time.Second)
 	job.Load.Measure.Set(window)
 	job.ExactWarmup = !job.Load.Faults.Inherited()
-	job.Name, job.Progress = string(p), fmt.Sprintf("%s, %s ", scaling.Name(c.Name, c.groups), p)
+	job.Name, job.Progress = string(p), fmt.Sprintf("%s, %s ", Name(c.Name, c.groups), p)
 	return job
 }
 
@@ -116,17 +115,17 @@ func (y *strategy) Add(r study.Result) bool {
 	}
 	if c, part := y.parse(r); r.Failure != "" {
 		if y.failures[c] == nil {
-			y.failures[c] = map[scaling.Part]string{}
+			y.failures[c] = map[Part]string{}
 		}
 		y.failures[c][part] = strings.TrimPrefix(r.Failure, string(part)+": ")
 	}
 	return true
 }
 
-func (y *strategy) parse(r study.Result) (cluster, scaling.Part) {
+func (y *strategy) parse(r study.Result) (cluster, Part) {
 	words := strings.Fields(r.Kind)
 	groups, _ := strconv.Atoi(words[0])
-	return cluster{r.Subject, groups}, scaling.Part(words[1])
+	return cluster{r.Subject, groups}, Part(words[1])
 }
 
 // Ahead implements study.Strategy, with the times of typical runs on two cores.
@@ -136,9 +135,9 @@ func (y *strategy) Ahead(s *study.Subject) (work []study.Work) {
 		c := cluster{s, groups}
 		for _, p := range y.todo(c) {
 			w := study.Work{Kind: c.kind(p), Runs: 1, Warmup: time.Second, Length: y.window}
-			if p == scaling.Ceiling {
+			if p == Ceiling {
 				w.Runs, w.Length = max(1, len(results.Loads)-len(c.resultsOf(p))), y.window/2
-			} else if slices.Contains([]scaling.Part{scaling.Failover, scaling.Restart}, p) {
+			} else if slices.Contains([]Part{Failover, Restart}, p) {
 				w.Length = faultTime
 			}
 			work = append(work, w)
@@ -157,5 +156,5 @@ func (y *strategy) Progress(last *study.Result) string {
 	if outcome == "" {
 		outcome = fmt.Sprintf("%s req/s, %s", figures.Rate(last.Throughput()), last.Row.Verdict)
 	}
-	return fmt.Sprintf("%s, %s: %s\n", scaling.Name(c.Name, c.groups), part, outcome)
+	return fmt.Sprintf("%s, %s: %s\n", Name(c.Name, c.groups), part, outcome)
 }

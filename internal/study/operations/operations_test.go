@@ -65,7 +65,7 @@ func TestSummarize(t *testing.T) {
 		run := &record.Run{Product: "a", Knobs: record.Knobs{Rate: 5000, Preload: true}, Verdict: record.Verdict{Valid: true}}
 		c.change(run)
 		d := Report{Summarize(c.Operation, run)}.Document()
-		got := strings.Join(append(d[0].(render.Table)[1], d[1].(render.Notes)...), "|")
+		got := strings.Join(append(d[0].(render.Tabular).Print()[1], d[1].(render.Notes)...), "|")
 		rest := got
 		for part := range strings.SplitSeq(want, ".*") {
 			var found bool

@@ -3,14 +3,12 @@ package operations
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
+	"time"
 
-	"raftrig/internal/render"
 	"raftrig/internal/results"
 	"raftrig/internal/results/proof"
 	"raftrig/record"
-	"raftrig/sweep/ladder"
 )
 
 // Result is what one operation cost one product. Times are in seconds.
@@ -49,12 +47,15 @@ type Result struct {
 	Notes       []string `json:"notes,omitempty"`
 	Record      string   `json:"record,omitempty"`
 	Timeline    string   `json:"timeline,omitempty"`
+
+	// started names the run in the table.
+	started time.Time
 }
 
 // Summarize reduces the record of an operation.
 func Summarize(o Operation, run *record.Run) Result {
 	r := Result{Operation: o, Product: run.Product, Rate: run.Knobs.Rate, PeakMemoryBytes: run.PeakMemory(), Verdict: run.Verdict.Word(), Cold: run.Cold() != ""}
-	r.Version = run.Cluster.Versions[run.Product]
+	r.Version, r.started = run.Cluster.Versions[run.Product], run.Started
 	if run.Knobs.Preload {
 		r.StateBytes = run.Cluster.StateBytes
 	} else {
@@ -146,77 +147,4 @@ func (r *Result) faults(run *record.Run) {
 	if known {
 		r.OutageS = &outage
 	}
-}
-
-// Report is the results as a table with notes.
-type Report []Result
-
-// Document implements render.Result.
-func (all Report) Document() render.Document {
-	rows := render.Table{{"operation", "product", "req/s", "done in", "outage", "p99 before", "during", "snapshots", "received", "memory"}}
-	var notes, timelines render.Notes
-	for _, r := range all {
-		row := []string{string(r.Operation), r.Product, "-", "-", "-", "-", "-", "-", "-", "-"}
-		switch {
-		case r.Unsupported != "":
-			row[3] = "n/a"
-		case r.Verdict == "":
-			row[3] = "failed"
-		case r.Verdict == "VIOLATED":
-			row[3] = r.Verdict
-		default:
-			copy(row[2:], r.figures())
-		}
-		rows = append(rows, row)
-		for _, note := range slices.Concat([]string{r.Unsupported, r.Error}, r.Notes) {
-			if note != "" {
-				notes = append(notes, fmt.Sprintf("%s %s: %s", r.Product, r.Operation, note))
-			}
-		}
-		if r.Timeline != "" {
-			timelines = append(timelines, fmt.Sprintf("%s %s: timeline %s", r.Product, r.Operation, r.Timeline))
-		}
-	}
-	return render.Document{rows, append(notes, timelines...)}
-}
-
-func (r Result) figures() []string {
-	done, outage, during := "never", "-", latency(float64(r.P99DuringUS))
-	if r.DoneS != nil {
-		done = fmt.Sprintf("%.1f s", *r.DoneS)
-	}
-	if r.Verdict != "VALID" {
-		done += " " + r.Verdict
-	}
-	if r.Cold {
-		done += " cold"
-	}
-	if r.OutageS != nil {
-		outage = fmt.Sprintf("%.2f s", *r.OutageS)
-	}
-	received := mib(r.ReceivedBytes)
-	if r.ReceivedAtLeast && r.ReceivedBytes > 0 {
-		received = ">= " + received
-	}
-	if r.P99DuringAtLeast {
-		during = ">= " + during
-	}
-	return []string{ladder.FormatRate(r.Rate), done, outage, latency(float64(r.P99BeforeUS)), during, fmt.Sprint(r.Snapshots), received, mib(r.PeakMemoryBytes)}
-}
-
-func latency(us float64) string {
-	switch {
-	case us == 0:
-		return "-"
-	case us < 100e3:
-		return fmt.Sprintf("%.1f ms", us/1e3)
-	}
-	return fmt.Sprintf("%.0f ms", us/1e3)
-}
-
-func mib(bytes int64) string {
-	if bytes == 0 {
-		return "-"
-	}
-	return fmt.Sprintf("%.0f MiB", max(1, float64(bytes)/(1<<20)))
 }

@@ -27,7 +27,7 @@ type runResult struct {
 }
 
 func (s *Study) value() document {
-	d := document{Credit: Credit, Tables: s.tables()}
+	d := document{Credit: Credit, Tables: results.Map(s.sections(), section.printed)}
 	for _, p := range s.products {
 		result := productResult{Product: p.Name, Skipped: p.Skipped, Problems: results.Map(p.Problems, study.OneLine), Runs: []runResult{}}
 		for _, x := range p.steps {

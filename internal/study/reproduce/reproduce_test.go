@@ -136,7 +136,7 @@ func carryOut(ctx context.Context, t *testing.T, journal string, settings Settin
 	}
 	_, err := plan.Execute(ctx)
 	err = errors.Join(err, plan.Close(true))
-	for _, table := range s.tables() {
+	for _, table := range s.value().Tables {
 		fmt.Fprintln(&report, table.Title)
 		for _, row := range table.Rows {
 			fmt.Fprintln(&report, strings.Join(row, "|"))

@@ -15,9 +15,9 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
-	"raftrig/internal/report/sizes"
 	"raftrig/internal/results"
 	"raftrig/internal/results/quick"
+	"raftrig/internal/results/table"
 	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/text/typed"
@@ -108,7 +108,7 @@ func parseSLO(text string) (record.SLO, error) {
 
 // result is the JSON of the command.
 type result struct {
-	sizes.Report
+	Report
 	Chart string `json:"chart,omitempty"`
 	// Runs are each product's, in order.
 	Runs map[string][]study.Brief `json:"runs"`
@@ -116,7 +116,7 @@ type result struct {
 
 // Report implements study.Strategy.
 func (y *strategy) Report() (render.Result, error) {
-	r := result{Report: y.Sizes(), Runs: map[string][]study.Brief{}}
+	r := result{Report: y.sizes(), Runs: map[string][]study.Brief{}}
 	if len(r.Products) == 0 {
 		return nil, study.ErrUnreported
 	}
@@ -124,14 +124,26 @@ func (y *strategy) Report() (render.Result, error) {
 		r.Runs[s.Name] = s.Briefs()
 	}
 	var err error
-	r.Chart, err = y.command.WriteChart(r.Report.Chart())
+	y.charts = []table.Chart{r.Report.Chart()}
+	r.Chart, err = y.command.WriteChart(y.charts[0])
 	document := slices.Concat(r.Document(), render.Document{y.failures(), append(study.Servers(y.subjects...), "chart: "+r.Chart)})
 	return y.quickNote().Add(render.With(r, document)), cmp.Or(err, y.gate(r.Products))
 }
 
-// Sizes implements study.Sizer. It omits the products whose runs prove nothing.
-func (y *strategy) Sizes() sizes.Report {
-	r := sizes.Report{Load: y.question.Load, SLO: y.slo.String()}
+var _ interface {
+	study.Charter
+	study.Titled
+} = (*strategy)(nil)
+
+// Charts implements study.Charter. An unfinished plan has none, because its chart would state a verdict.
+func (y *strategy) Charts() []table.Chart { return y.charts }
+
+// Title implements study.Titled.
+func (y *strategy) Title() string { return Title }
+
+// sizes omits the products whose runs prove nothing.
+func (y *strategy) sizes() Report {
+	r := Report{Load: y.question.Load, SLO: y.slo.String()}
 	var runs []study.Result
 	for _, s := range y.subjects {
 		if len(s.Results) > 0 && !s.Violated() && !s.Changed() {
@@ -139,13 +151,13 @@ func (y *strategy) Sizes() sizes.Report {
 		}
 	}
 	if len(runs) > 0 { // an idle run has arrivals of its own
-		r.Setting = sizes.Setting(y.question.Load, runs[max(0, slices.IndexFunc(runs, isLoaded))].Run)
+		r.Setting = Setting(y.question.Load, runs[max(0, slices.IndexFunc(runs, isLoaded))].Run)
 	}
 	return r
 }
 
 // Answer implements study.Answerer.
-func (y *strategy) Answer() string { return y.Sizes().Answer() }
+func (y *strategy) Answer() string { return y.sizes().Answer() }
 
 func (y *strategy) failures() (lines render.Notes) {
 	for _, s := range y.subjects {

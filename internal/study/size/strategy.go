@@ -11,8 +11,9 @@ import (
 	"raftrig/internal/analysis/sizing"
 	"raftrig/internal/option"
 	"raftrig/internal/option/spec"
-	"raftrig/internal/report/scaling"
+	"raftrig/internal/results/table"
 	"raftrig/internal/study"
+	"raftrig/internal/study/groups"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -26,13 +27,15 @@ type strategy struct {
 
 	subjects []*study.Subject
 	series   map[*study.Subject]*sizing.Series
+	// charts are set by Report.
+	charts []table.Chart
 }
 
 // kind begins with the number of groups, which selects the servers.
 func kind(step sizing.Step) string { return fmt.Sprintf("%d %s", step.Groups, step.Part) }
 
 func (y *strategy) name(s *study.Subject, step sizing.Step) string {
-	name := scaling.Name(s.Name, step.Groups)
+	name := groups.Name(s.Name, step.Groups)
 	if step.Part == sizing.Idle {
 		return name + ", idle"
 	}

@@ -5,10 +5,10 @@ import (
 	"path/filepath"
 
 	"raftrig/internal/analysis/stats"
-	"raftrig/internal/analysis/tuning"
 	"raftrig/internal/option"
 	"raftrig/internal/option/tunable"
 	"raftrig/internal/render"
+	"raftrig/internal/results/saved"
 	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
 )
@@ -36,7 +36,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 		return nil, nil
 	}
 	y.Path = filepath.Join(s.Engine.Out, c.Name())
-	s.Engine.Out = y.Path + tuning.RunsSuffix
+	s.Engine.Out = y.Path + saved.RunsSuffix
 	anyDurability := *s.Engine
 	anyDurability.Started.Durable.Clear()
 	p, err := y.Plan(ctx, s, anyDurability.Durabilities(ctx))

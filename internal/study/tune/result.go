@@ -16,6 +16,7 @@ import (
 	"raftrig/internal/results"
 	"raftrig/internal/results/check"
 	"raftrig/internal/results/proof"
+	"raftrig/internal/results/saved"
 	"raftrig/internal/study"
 	"raftrig/internal/study/race"
 	"raftrig/record"
@@ -39,7 +40,7 @@ func (y *Strategy) Report() (render.Result, error) {
 	}
 	var stored bytes.Buffer
 	err := render.JSON(&stored, r)
-	name := r.Started.UTC().Format("20060102T150405-") + filepath.Base(y.Path) + tuning.Suffix
+	name := r.Started.UTC().Format("20060102T150405-") + filepath.Base(y.Path) + saved.TuningSuffix
 	err = errors.Join(err, record.WriteFile(filepath.Join(filepath.Dir(y.Path), name), stored.Bytes()))
 	return render.Append(r, study.Servers(y.subject)), cmp.Or(err, status)
 }
@@ -76,7 +77,7 @@ func (y *Strategy) result() *tuning.Result {
 	r := &tuning.Result{
 		Product: y.subject.Product, Version: y.subject.Version(), Started: first.Started, Options: y.commandLine(y.start()),
 		Goal: y.goal.String(), Outcome: tuning.None, Race: y.candidates(), Runs: y.race.Runs(), Pairs: len(y.confirmation.Gains),
-		TookS: math.Round(y.spent().Seconds()), Records: filepath.Base(y.Path) + tuning.RunsSuffix,
+		TookS: math.Round(y.spent().Seconds()), Records: filepath.Base(y.Path) + saved.RunsSuffix,
 	}
 	switch {
 	case y.confirmation.Confirmed():

@@ -1,4 +1,4 @@
-package sizes
+package size
 
 import (
 	"testing"
@@ -14,7 +14,7 @@ func TestANeedAboveItsLimitIsAMultiple(t *testing.T) {
 	} {
 		needs := map[sizing.Resource]sizing.Need{sizing.IOPS: {Value: iops, Limit: 3000}}
 		a := sizing.Answer{Product: "raft", States: []sizing.State{{Basis: sizing.Estimated, First: sizing.IOPS, Needs: needs}}}
-		row := Report{Products: []sizing.Answer{a}}.verdicts()[1]
+		row := Report{Products: []sizing.Answer{a}}.verdicts().Print()[1]
 		if got := [2]string{row[len(row)-1], qualified(a)}; got != want {
 			t.Errorf("%q, want %q", got, want)
 		}

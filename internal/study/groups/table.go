@@ -1,4 +1,4 @@
-package scaling
+package groups
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 
 	"raftrig/internal/render"
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/plural"
 )
 
@@ -21,27 +22,28 @@ var classes = []struct {
 	{BySystem, "Whole systems"},
 }
 
-// Questions are the sections of the tables.
-var Questions = []Question{
-	{"Idle groups", "question 1", idleFigures,
-		fmt.Sprintf("Means per node, while one group gets at most %d requests/s. The last row of a product is the cost of one more group, between its two largest counts.", IdleRate)},
-	{"Active groups", "question 2", loadFigures,
-		"CPU time and syncs are those of all nodes per request. The ceiling is the fastest closed loop, in requests/s."},
-	{"Writes and reads", "", mixFigures,
-		"These are of the active groups' run. Writes and reads each have their own floor."},
-	{"Failover and restart", "question 3", faultFigures,
-		"The median and the longest outage are of the dead node's groups. Others bounds that of any other group, with the time between the probe's visits, and elections counts those that changed their leader or term. " +
-			"A restart of one or all nodes lasts until every group has caught up. In the other columns, < marks a run in which the host's CPU was full."},
-}
-
-// Question is a table of some figures.
+// Question is a section of the result, with a table of the figures that name it.
 type Question struct {
 	Title string
 	// Marker is its place among the published results, if it has one.
-	Marker  string
-	figures []Figure
-	Legend  string
+	Marker string
+	Legend string
 }
+
+var (
+	idleGroups = &Question{"Idle groups", "question 1",
+		fmt.Sprintf("Means per node, while one group gets at most %d requests/s. The last row of a product is the cost of one more group, between its two largest counts.", IdleRate)}
+	activeGroups = &Question{"Active groups", "question 2",
+		"CPU time and syncs are those of all nodes per request. The ceiling is the fastest closed loop, in requests/s."}
+	writesAndReads = &Question{"Writes and reads", "",
+		"These are of the active groups' run. Writes and reads each have their own floor."}
+	failoverAndRestart = &Question{"Failover and restart", "question 3",
+		"The median and the longest outage are of the dead node's groups. Others bounds that of any other group, with the time between the probe's visits, and elections counts those that changed their leader or term. " +
+			"A restart of one or all nodes lasts until every group has caught up. In the other columns, < marks a run in which the host's CPU was full."}
+
+	// Questions lists them in order.
+	Questions = []*Question{idleGroups, activeGroups, writesAndReads, failoverAndRestart}
+)
 
 // Document has a section per question, and then the designs and what went wrong.
 func (s Set) Document() (d render.Document) {
@@ -54,48 +56,41 @@ func (s Set) Document() (d render.Document) {
 }
 
 // Tables has one table per class, or none without figures. Repeated figures stand side by side.
-func (s Set) Tables(q Question) (d render.Document) {
-	shown := results.Where(q.figures, func(f Figure) bool { return len(s.samples(f)) > 0 })
+func (s Set) Tables(q *Question) (d render.Document) {
+	shown := results.Where(allFigures, func(f Figure) bool { return f.question == q && len(s.samples(f)) > 0 })
 	for _, class := range classes {
 		members := Set(results.Where(s, func(c Cell) bool { return c.Class == class.Class }))
 		if len(members) == 0 || len(shown) == 0 {
 			continue
 		}
-		table := render.Table{append([]string{"product", "groups"}, results.Map(shown, func(f Figure) string { return f.header })...)}
+		t := table.New([]string{"product", "groups"}, results.Map(shown, func(f Figure) table.Figure { return f.Figure })...)
 		for _, product := range members.products() {
-			table = append(table, members.of(product).rows(shown)...)
+			own := members.of(product)
+			for _, groups := range own.counts() {
+				t.Add([]string{product, strconv.Itoa(groups)}, results.Map(shown, own.at(groups).repeats)...)
+			}
+			if q == idleGroups && len(own.counts()) > 1 {
+				t.Add([]string{product, "each"}, results.Map(shown, own.perGroup)...)
+			}
 		}
-		d = append(d, render.Lines{class.title + ":"}, table)
+		d = append(d, render.Lines{class.title + ":"}, t)
 	}
 	return d
-}
-
-// rows are those of one product.
-func (s Set) rows(shown []Figure) (rows [][]string) {
-	for _, groups := range s.counts() {
-		rows = append(rows, append([]string{s[0].Product, strconv.Itoa(groups)}, results.Map(shown, s.at(groups).cell)...))
-	}
-	if len(rows) > 1 && shown[0].Part == Idle {
-		rows = append(rows, append([]string{s[0].Product, "each"}, results.Map(shown, s.perGroup)...))
-	}
-	return rows
 }
 
 // invalidMark follows a figure of an INVALID run.
 const invalidMark = "!"
 
-func (s Set) cell(f Figure) string {
-	texts := results.Map(s, func(c Cell) string {
-		x, known := c.Figures[f.Key]
-		switch {
-		case !known:
-			return "-"
-		case x.Invalid != nil:
-			return x.Bound.Sign() + f.format(x.Value) + invalidMark
+// repeats has a figure of each cluster in the set. Neighbors that read the same appear once.
+func (s Set) repeats(f Figure) table.Cell {
+	cells := results.Map(s, func(c Cell) table.Cell {
+		v := Set{c}.value(f).In(f.Format.Marked(table.Signs))
+		if v.Invalid {
+			return table.Cell{v}.Then(invalidMark)
 		}
-		return x.Bound.Sign() + f.format(x.Value)
+		return table.Cell{v}
 	})
-	return strings.Join(slices.Compact(texts), " / ")
+	return table.Join(" / ", slices.CompactFunc(cells, func(a, b table.Cell) bool { return a.String() == b.String() })...)
 }
 
 // slope is the growth of a figure per group, between the two largest counts that have it. The
@@ -106,22 +101,21 @@ func (s Set) slope(f Figure) (perGroup float64, known bool) {
 		return 0, false
 	}
 	fewer, more := counts[len(counts)-2], counts[len(counts)-1]
-	low, _ := s.at(fewer).value(f)
-	high, _ := s.at(more).value(f)
+	low, high := s.at(fewer).value(f), s.at(more).value(f)
 	return (high.Median() - low.Median()) / float64(more-fewer), true
 }
 
-func (s Set) perGroup(f Figure) string {
+// perGroup is the cell of the slope. One below 0 is noise, and is shown as 0.
+func (s Set) perGroup(f Figure) table.Cell {
 	slope, known := s.slope(f)
-	switch counted := f.Key == threads.Key || f.Key == files.Key; {
-	case !known:
-		return "-"
-	case slope <= 0:
-		return "0"
-	case counted:
-		return fmt.Sprintf("%.2f", slope)
+	if !known {
+		return table.Unknown()
 	}
-	return f.format(slope)
+	f.Key += "_per_group"
+	if f.Unit == table.Count && slope > 0 { // groups share threads and files
+		f.Format = table.Format{Decimals: 2}
+	}
+	return table.Cell{f.Number(max(0, slope))}
 }
 
 func (s Set) designs() (lines render.Notes) {
@@ -142,7 +136,7 @@ func Name(product string, groups int) string {
 func (s Set) caveats() (lines render.Notes) {
 	for _, c := range s {
 		invalid := map[Part]string{}
-		for _, f := range Figures {
+		for _, f := range allFigures {
 			if codes := c.Figures[f.Key].Invalid; codes != nil {
 				invalid[f.Part] = strings.Join(codes, ", ")
 			}
@@ -170,8 +164,8 @@ func (s Set) Answer() string {
 			Figure
 			text string
 		}{{IdleCPU, "idles at %s%% of a core per node"}, {Throughput, "sustains %s requests/s"}, {LongestOutage, "fails over in %s s"}} {
-			if v, valid := s.of(product).at(groups).value(x.Figure); valid {
-				facts = append(facts, fmt.Sprintf(x.text, v.Format(x.format)))
+			if v := s.of(product).at(groups).value(x.Figure); v.Known() && !v.Invalid {
+				facts = append(facts, fmt.Sprintf(x.text, inWords(v)))
 			}
 		}
 		if facts != nil {
@@ -183,3 +177,6 @@ func (s Set) Answer() string {
 	}
 	return fmt.Sprintf("With %d groups, %s.", groups, strings.Join(parts, "; "))
 }
+
+// inWords is a value for a sentence.
+func inWords(v table.Value) table.Value { return v.In(v.Figure.Format.Marked(table.BoundWords)) }

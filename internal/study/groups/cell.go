@@ -1,6 +1,4 @@
-// Package scaling shows how costs and outages grow with the number of Raft groups: the figures,
-// tables and charts of compare with RAFT_GROUPS.
-package scaling
+package groups
 
 import (
 	"cmp"
@@ -8,6 +6,7 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/limit"
+	"raftrig/internal/results/table"
 	"raftrig/record"
 )
 
@@ -48,23 +47,15 @@ type Cell struct {
 	Class   Class  `json:"class,omitempty"`
 	Design  string `json:"design,omitempty"`
 	// Figures has those that are known, by Figure.Key.
-	Figures map[string]Sample `json:"figures"`
+	Figures map[string]results.Sample `json:"figures"`
 	// Failures say why a part has no run.
 	Failures map[Part]string `json:"failures,omitempty"`
-}
-
-// Sample is a figure of one run.
-type Sample struct {
-	Value float64       `json:"value"`
-	Bound results.Bound `json:"bound,omitempty"`
-	// Invalid has the codes of an INVALID verdict.
-	Invalid []string `json:"invalid,omitempty"`
 }
 
 // CellOf takes the figures from the runs of one cluster. The caller names their parts, because the
 // record of an active run can equal that of an idle one.
 func CellOf(product string, groups int, runs map[Part][]*record.Run) Cell {
-	c := Cell{Product: product, Groups: groups, Figures: map[string]Sample{}}
+	c := Cell{Product: product, Groups: groups, Figures: map[string]results.Sample{}}
 	byPart := map[Part]*record.Run{}
 	for _, part := range Parts {
 		for _, r := range runs[part] {
@@ -77,19 +68,15 @@ func CellOf(product string, groups int, runs map[Part][]*record.Run) Cell {
 		best, limitedBy = results.Search(results.Map(closed, results.StepOf)).Best()
 		byPart[Ceiling] = closed[best]
 	}
-	for _, f := range Figures {
+	for _, f := range allFigures {
 		r := byPart[f.Part]
 		if r == nil {
 			continue
 		}
-		s, known := f.of(r)
-		if f.Part == Ceiling && limitedBy != limit.ByProduct {
-			s.Bound = results.AtLeast
-		}
-		if saturated, _ := r.CPULimited(); saturated && r.Script != "" && f.Key != otherElections.Key {
-			s.Bound = cmp.Or(s.Bound, results.AtMost)
-		}
-		if s.Invalid = results.Distinct(r.Verdict.Reasons, func(why record.Reason) string { return why.Code }); known {
+		if s, known := f.sample(r); known {
+			if f.Part == Ceiling && limitedBy != limit.ByProduct {
+				s.Bound = results.AtLeast
+			}
 			c.Figures[f.Key] = s
 		}
 	}
@@ -116,7 +103,7 @@ func (s Set) counts() []int {
 }
 
 // samples returns those of a figure, in the order of the cells.
-func (s Set) samples(f Figure) (all []Sample) {
+func (s Set) samples(f Figure) (all []results.Sample) {
 	for _, c := range s {
 		if sample, known := c.Figures[f.Key]; known {
 			all = append(all, sample)
@@ -125,15 +112,16 @@ func (s Set) samples(f Figure) (all []Sample) {
 	return all
 }
 
-// value pools a figure's VALID samples, or else all of them.
-func (s Set) value(f Figure) (v results.Value, valid bool) {
-	samples := s.samples(f)
-	if good := results.Where(samples, func(x Sample) bool { return x.Invalid == nil }); len(good) > 0 {
-		samples, valid = good, true
+// value pools a figure's VALID samples, or else all of them. It is a bound if any of them is.
+func (s Set) value(f Figure) table.Value {
+	v, samples := table.Value{Figure: f.Figure}, s.samples(f)
+	valid := results.Where(samples, func(x results.Sample) bool { return x.Invalid == nil })
+	if len(valid) > 0 {
+		samples = valid
 	}
 	for _, x := range samples {
-		v.Samples, v.Bound = append(v.Samples, x.Value), cmp.Or(v.Bound, x.Bound)
+		v.Add(x)
+		v.Bound, v.Invalid = cmp.Or(v.Bound, x.Bound), x.Invalid != nil
 	}
-	slices.Sort(v.Samples)
-	return v, valid
+	return v
 }

@@ -1,17 +1,16 @@
-// Package sizes shows what a node needs for a load: the tables and the chart of choose with RATE.
-package sizes
+package size
 
 import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/analysis/sizing"
 	"raftrig/internal/render"
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/plural"
 	"raftrig/record"
@@ -51,91 +50,17 @@ func Setting(l sizing.Load, r *record.Run) string {
 	return strings.Join(parts, ", ") + "."
 }
 
-// column shows a resource in a unit.
-type column struct {
-	sizing.Resource
-	name, unit string
-	per        float64
-}
-
-var columns = []column{
-	{sizing.Cores, "cores", "", 1}, {sizing.Memory, "memory", " MiB", 1 << 20}, {sizing.IOPS, "IOPS", "", 1},
-	{sizing.Disk, "disk", " MiB/s", 1 << 20}, {sizing.Network, "network", " Mbit/s", 1e6 / 8},
-}
-
-func columnOf(r sizing.Resource) column {
-	return columns[max(0, slices.IndexFunc(columns, func(c column) bool { return c.Resource == r }))]
-}
-
-func (c column) header() string { return c.name + c.unit }
-
-// format has two significant digits, which is all that a short run supports. It drops what is below a thousandth.
-func (c column) format(amount float64) string {
-	rounded, _ := strconv.ParseFloat(fmt.Sprintf("%.2g", amount/c.per), 64)
-	if rounded >= 1000 {
-		return figures.Rate(rounded)
-	}
-	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%.3f", rounded), "0"), ".")
-}
-
-func (c column) need(s sizing.State) string {
-	n, known := s.Needs[c.Resource]
-	switch {
-	case !known:
-		return "-"
-	case n.Low == n.High:
-		return c.format(n.Value)
-	}
-	return fmt.Sprintf("%s (%s-%s)", c.format(n.Value), c.format(n.Low), c.format(n.High))
-}
-
-func (c column) parts(a sizing.Answer) string {
-	p, known := a.Parts[c.Resource]
-	if !known {
-		return "-"
-	}
-	perGroups := "-"
-	if p.PerGroup != nil {
-		perGroups = c.format(100 * *p.PerGroup)
-	}
-	return strings.Join([]string{c.format(p.Fixed), perGroups, c.format(1000 * p.PerRequest)}, "/")
-}
-
-func percent(share float64) string {
-	if share >= 0.1 {
-		return fmt.Sprintf("%.0f%%", 100*share)
-	}
-	return column{per: 0.01}.format(share) + "%"
-}
-
-// use is a share of a limit, or a multiple of it if the need is higher.
-func use(n sizing.Need) string {
-	if n.Use() <= 1 {
-		return percent(n.Use())
-	}
-	return times(n) + " the limit"
-}
-
-func times(n sizing.Need) string {
-	if n.Use() < 1.1 {
-		return fmt.Sprintf("%.2f times", n.Use())
-	}
-	return fmt.Sprintf("%.1f times", n.Use())
-}
-
 // Document has the verdicts, the needs and their parts, in a table each.
 func (r Report) Document() render.Document {
-	d := render.Document{render.Lines{r.Answer(), r.Setting}, r.verdicts(), r.needs(), r.parts(), r.notes()}
-	return slices.DeleteFunc(d, func(b render.Block) bool { t, isTable := b.(render.Table); return isTable && len(t) < 2 })
+	return render.Document{render.Lines{r.Answer(), r.Setting}, r.verdicts(), r.needs(), r.parts(), r.notes()}
 }
 
-// table has a row for each state of each product for which cells returns any. The row of an outage follows its product's.
-func (r Report) table(header []string, cells func(sizing.State) []string) render.Table {
-	t := render.Table{header}
+// byState has a row for each state of each product for which cells returns any. The row of an outage follows its product's.
+func (r Report) byState(t table.Table, cells func(sizing.State) []table.Cell) table.Table {
 	for _, a := range r.Products {
 		for _, s := range a.States {
 			if row := cells(s); row != nil {
-				t = append(t, append([]string{label(a, s)}, row...))
+				t.Add([]string{label(a, s)}, row...)
 			}
 		}
 	}
@@ -163,50 +88,53 @@ func boundName(l sizing.Latency) string {
 	return results.SLOPercentile{Of: l.Of, Rank: l.Rank}.String()
 }
 
-func (r Report) verdicts() render.Table {
-	header := slices.Concat([]string{"product", "SLO"}, results.Map(r.bounds(), func(l sizing.Latency) string { return boundName(l) + " ms (floor)" }))
-	return r.table(append(header, "runs out first"), func(s sizing.State) []string {
-		row := slices.Concat([]string{string(s.Verdict)}, slices.Repeat([]string{"-"}, len(r.bounds())+1))
-		copy(row[1:], results.Map(s.Latency, latencyText))
+func (r Report) verdicts() table.Table {
+	latencies := results.Map(r.bounds(), func(l sizing.Latency) string { return boundName(l) + " ms (floor)" })
+	header := slices.Concat([]string{"product", "SLO"}, latencies, []string{"runs out first"})
+	return r.byState(table.Table{Header: header}, func(s sizing.State) []table.Cell {
+		row := slices.Concat([]table.Cell{table.Plain(string(s.Verdict))}, slices.Repeat([]table.Cell{table.Unknown()}, len(latencies)+1))
+		copy(row[1:], results.Map(s.Latency, latencyCell))
 		if s.First != "" {
-			row[len(row)-1] = columnOf(s.First).name + " " + use(s.Needs[s.First])
+			row[len(row)-1] = append(table.Plain(resourceOf(s.First).name+" "), use(s.Needs[s.First])...)
 		}
 		return row
 	})
 }
 
-func latencyText(l sizing.Latency) string {
-	text := l.Bound.Sign() + figures.Milliseconds(l.US)
+// latencyCell is as in "2.5 (1.2) met at 50%": the latency, its floor, what it shows, and the share of the load.
+func latencyCell(l sizing.Latency) table.Cell {
+	cell := table.Cell{latencyOf(l)}
 	if l.FloorUS > 0 {
-		text += " (" + figures.Milliseconds(l.FloorUS) + ")"
+		cell = append(cell, table.Text(" ("), floor.Number(l.FloorUS), table.Text(")"))
 	}
-	if text += " " + string(l.Finding); l.Share < 1 {
-		text += " at " + percent(l.Share)
+	cell = cell.Then(" " + string(l.Finding))
+	if l.Share < 1 {
+		return append(cell, table.Text(" at "), percent(loadShare, l.Share))
 	}
-	return text
+	return cell
 }
 
 // invalidMark follows the basis of needs that come from an INVALID run.
 const invalidMark = "!"
 
-func (r Report) needs() render.Table {
-	return r.table(slices.Concat([]string{"a node needs", "from"}, results.Map(columns, column.header)), func(s sizing.State) []string {
+func (r Report) needs() table.Table {
+	return r.byState(table.New([]string{"a node needs"}, append([]table.Figure{loadShare}, resourceFigures()...)...), func(s sizing.State) []table.Cell {
 		if s.Needs == nil {
 			return nil
 		}
-		from := percent(s.Share)
+		from := table.Cell{percent(loadShare, s.Share)}
 		if s.Invalid != nil {
-			from += invalidMark
+			from = from.Then(invalidMark)
 		}
-		return append([]string{from}, results.Map(columns, func(c column) string { return c.need(s) })...)
+		return append([]table.Cell{from}, results.Map(resources, func(res resource) table.Cell { return withRange(res.need(s)) })...)
 	})
 }
 
-func (r Report) parts() render.Table {
-	t := render.Table{append([]string{"parts"}, results.Map(columns, column.header)...)}
+func (r Report) parts() table.Table {
+	t := table.New([]string{"parts"}, resourceFigures()...)
 	for _, a := range r.Products {
 		if len(a.Parts) > 0 {
-			t = append(t, append([]string{a.Product}, results.Map(columns, func(c column) string { return c.parts(a) })...))
+			t.Add([]string{a.Product}, results.Map(resources, func(res resource) table.Cell { return res.parts(a) })...)
 		}
 	}
 	return t
@@ -261,9 +189,9 @@ func with(s sizing.State) string {
 
 func limitsNote(s sizing.State) string {
 	var known, unknown []string
-	for _, c := range columns {
+	for _, c := range resources {
 		if limit := s.Needs[c.Resource].Limit; limit > 0 {
-			known = append(known, fmt.Sprintf("%s %.0f%s", c.name, limit/c.per, c.unit))
+			known = append(known, fmt.Sprintf("%s %.0f%s", c.name, limit/c.Format.Per, c.unit))
 		} else {
 			unknown = append(unknown, c.name)
 		}
@@ -295,7 +223,7 @@ func qualified(a sizing.Answer) string {
 	case len(a.States) > 1 && s.Verdict != a.Verdict:
 		return fmt.Sprintf("%s (%s)", a.Product, with(a.States[1]))
 	case s.Basis == sizing.Estimated && s.Needs[s.First].Use() > 1:
-		return fmt.Sprintf("%s (needs about %s the %s limit)", a.Product, times(s.Needs[s.First]), columnOf(s.First).name)
+		return fmt.Sprintf("%s (needs about %s the %s limit)", a.Product, multiple(s.Needs[s.First]), resourceOf(s.First).name)
 	}
 	return a.Product
 }
