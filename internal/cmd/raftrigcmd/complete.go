@@ -1,6 +1,7 @@
 package raftrigcmd
 
 import (
+	"context"
 	"embed"
 	"slices"
 	"strings"
@@ -17,14 +18,20 @@ var completionScripts embed.FS
 
 var shells = []string{"bash", "zsh", "fish"}
 
-// completion prints a shell's script. After "--" it prints the candidates for the last of the
+// completer is the command completion.
+type completer struct {
+	parser lineParser
+	out    console
+}
+
+// run prints a shell's script. After "--" it prints the candidates for the last of the
 // words instead, each with a tab and its description.
-func (s *session) completion(args []string) error {
+func (c completer) run(ctx context.Context, args []string) error {
 	if len(args) > 1 && args[0] == "--" {
 		current := args[len(args)-1]
-		for _, c := range s.candidates(args[1:len(args)-1], current) {
-			if strings.HasPrefix(c.Name, current) {
-				s.printf("%s\t%s\n", c.Name, c.Help)
+		for _, candidate := range c.candidates(ctx, args[1:len(args)-1], current) {
+			if strings.HasPrefix(candidate.Name, current) {
+				c.out.printf("%s\t%s\n", candidate.Name, candidate.Help)
 			}
 		}
 		return nil
@@ -33,7 +40,7 @@ func (s *session) completion(args []string) error {
 		return exit.Usagef("completion requires bash, zsh or fish, as in: source <(raftrig completion bash)")
 	}
 	script, err := completionScripts.ReadFile("completion." + args[0])
-	s.printf("%s", script)
+	c.out.printf("%s", script)
 	return err
 }
 
@@ -47,11 +54,11 @@ func candidatesOf(prefix string, words []string) (all []option.Command) {
 func builtIn() []string { return catalog.Names(func(catalog.Product) bool { return true }) }
 
 // candidates returns what may follow the words. Without any, the shells complete file names.
-func (s *session) candidates(words []string, current string) []option.Command {
+func (c completer) candidates(ctx context.Context, words []string, current string) []option.Command {
 	if len(words) > 0 && words[0] == "completion" {
 		return candidatesOf("", shells)
 	}
-	if len(words) > 0 && (slices.Contains(tools, words[0]) || words[0] == "record" || words[0] == "sweep" && s.here() == "") {
+	if len(words) > 0 && (slices.Contains(tools, words[0]) || words[0] == "record" || words[0] == "sweep" && workingProduct() == "") {
 		return nil
 	}
 	name, prefix := "", ""
@@ -67,7 +74,7 @@ func (s *session) candidates(words []string, current string) []option.Command {
 	}
 	// Options are left out, because an unfinished line may have invalid ones.
 	words, _, _ = option.Undash(words)
-	l, _ := s.parse(withoutOptions(words))
+	l, _ := c.parser.parse(ctx, withoutOptions(words), option.Set{})
 	switch {
 	case name != "":
 		return values(l, name, prefix, current)

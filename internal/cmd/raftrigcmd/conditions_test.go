@@ -12,9 +12,9 @@ func TestStoredDurabilityOverridesOnlyTheDefaultPreset(t *testing.T) {
 		line, stored string
 		want         bool
 	}{{"", "written", true}, {"", "", false}, {"", "true", false}, {"CONDITIONS=cross-zone", "written", false}, {"DISK=gp3 DURABLE=memory", "", true}} {
-		s := session{options: option.Set{}.Add(option.Environment, option.Var{Name: "DURABLE", Value: c.stored}).With(strings.Fields(c.line)...)}
-		if s.choosesDurability() != c.want {
-			t.Errorf("%+v", c)
+		options := option.Set{}.Add(option.Environment, option.Var{Name: "DURABLE", Value: c.stored}).With(strings.Fields(c.line)...)
+		if got := choosesDurability(options); got != c.want {
+			t.Errorf("%q with a stored DURABLE=%s: got %t, want %t", c.line, c.stored, got, c.want)
 		}
 	}
 }

@@ -1,8 +1,11 @@
 package raftrigcmd
 
 import (
+	"bytes"
 	"cmp"
-	"errors"
+	"context"
+	"encoding/json"
+	"fmt"
 	"io"
 	"slices"
 	"strconv"
@@ -11,12 +14,11 @@ import (
 
 	"raftrig/internal/option"
 	"raftrig/internal/option/spec"
-	"raftrig/internal/render"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/report/summary"
-	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
+	"raftrig/internal/system/osfile"
 	"raftrig/record"
 	"raftrig/rig"
 )
@@ -32,105 +34,134 @@ const (
 	demoBurstEvery = 48 * time.Millisecond
 )
 
-// demoBurst is the user's BURST, or else the requests of demoBurstEvery.
-func (s *session) demoBurst(rate int) string {
-	return cmp.Or(s.options.Text(option.BURST), strconv.Itoa(max(1, int(float64(rate)*demoBurstEvery.Seconds()))))
+// demo runs a closed and an open loop on a temporary cluster, for the commands demo and calm.
+type demo struct {
+	workspace rig.Workspace
+	products  productOpener
+	options   option.Set
+	out       console
 }
 
-// demoOpen returns the options of the open loop.
-func (s *session) demoOpen(rate int) []string {
-	load := []string{"MODE=open", "RATE=" + strconv.Itoa(rate), option.BURST.Is(s.demoBurst(rate))}
-	if slo, _ := record.ParseSLO(s.options.Text(option.SLO)); len(slo.Rates()) > 0 { // the rate is the demo's choice
+// burst is the user's BURST, or else the requests of demoBurstEvery.
+func (d demo) burst(rate int) string {
+	return cmp.Or(d.options.Text(option.BURST), strconv.Itoa(max(1, int(float64(rate)*demoBurstEvery.Seconds()))))
+}
+
+// demoClosedLoop returns the options of the closed loop.
+func demoClosedLoop() []string {
+	return spec.Run{Load: spec.ClosedLoop(study.ThroughputThreads)}.Options()
+}
+
+// openLoop returns the options of the open loop.
+func (d demo) openLoop(rate int) []string {
+	load := []string{"MODE=open", "RATE=" + strconv.Itoa(rate), option.BURST.Is(d.burst(rate))}
+	if slo, _ := record.ParseSLO(d.options.Text(option.SLO)); len(slo.Rates()) > 0 { // the rate is the demo's choice
 		load = append(load, "SLO="+slo.Latencies().String())
 	}
 	return load
 }
 
-// onDemoCluster calls use with a cluster that is started for it and stopped afterwards.
-func (s *session) onDemoCluster(use func(*rig.Product) error) error {
+// onCluster calls use with a cluster that is started for it and stopped afterwards.
+func (d demo) onCluster(ctx context.Context, use func(*rig.Product) error) error {
 	blank := []string{"RATE=", "THREADS=", "REPEATS=",
-		option.WARMUP.Is(s.options.OrDefault(option.WARMUP)), option.MEASURE.Is(s.options.OrDefault(option.MEASURE))}
-	if !s.options.Has(option.WARMUP) {
+		option.WARMUP.Is(d.options.OrDefault(option.WARMUP)), option.MEASURE.Is(d.options.OrDefault(option.MEASURE))}
+	if !d.options.Has(option.WARMUP) {
 		blank = append(blank, option.WARM_JIT.Is(1))
 	}
-	p, err := s.Product(demoProduct, slices.Concat(blank, s.passed())...)
+	p, err := d.products.open(demoProduct, slices.Concat(blank, passedOn(d.options))...)
 	if err == nil {
-		err = p.Do(s.ctx, s.aside(), "build")
+		err = p.Do(ctx, d.out.aside(), "build")
 	}
 	if err == nil {
-		err = p.Free(s.ctx)
+		err = p.Free(ctx)
 	}
 	if err != nil {
 		return err
 	}
-	s.printf("== starting a %s cluster\n", demoProduct)
-	return p.Fresh(s.ctx, s.Streams, use)
+	d.out.printf("== starting a %s cluster\n", demoProduct)
+	return p.Fresh(ctx, d.out.Streams, use)
 }
 
-// demoRun prints a run's summary and returns its record and that file's path.
-func (s *session) demoRun(p *rig.Product, load []string) (*record.Run, string, error) {
-	p, err := p.With(load...)
+// measure runs a load, prints its summary, and returns its record and that file's path.
+func (d demo) measure(ctx context.Context, p *rig.Product, load []string) (*record.Run, string, error) {
+	p, err := p.With(append(load, option.JSON.Is(1))...)
 	if err != nil {
 		return nil, "", err
 	}
-	path, text := "", ""
-	lines := &rig.Lines{Line: func(line string) {
-		if rest, ok := strings.CutPrefix(line, terminal.RecordLabel); ok {
-			path = strings.TrimSpace(rest)
-		}
-		text += line + "\n"
-	}}
-	// The client writes to a pipe here, so the short summary comes from its record.
-	streams, short := s.tee(lines), terminal.Is(s.Stdout) && !s.options.On(option.DETAILS)
-	if short {
-		streams.Stdout = lines
-		defer func() { s.printf("%s", text) }()
-	}
-	err = p.Do(s.ctx, streams, "client")
+	// The summary is held back until all progress has been shown.
+	var fullSummary bytes.Buffer
+	progress := &clientProgress{stderr: d.out.Stderr, eachSecond: !terminal.Live()}
+	streams := d.out.aside()
+	streams.Stdout, streams.Stderr = &fullSummary, &rig.Lines{Line: progress.line}
+	err = p.Do(ctx, streams, "client")
 	if isResult(err) {
 		err = nil
 	}
-	if err = cmp.Or(s.ctx.Err(), err); err != nil {
-		return nil, "", err
+	var run *record.Run
+	if err = cmp.Or(ctx.Err(), err); err == nil {
+		run, err = record.Read(osfile.From(d.workspace.Root, progress.record))
 	}
-	run, err := record.Read(s.path(path))
-	if short && err == nil {
-		err = summary.ShortSummary(record.Printable(s.Stdout), run)
-		text = text[strings.LastIndex(text, "\n"+terminal.RecordLabel)+1:]
+	if err != nil || !terminal.Is(d.out.Stdout) || d.options.On(option.DETAILS) {
+		d.out.printf("%s", &fullSummary)
+		return run, progress.record, err
 	}
-	return run, path, err
+	screen := record.Printable(d.out.Stdout)
+	err = summary.ShortSummary(screen, run)
+	fmt.Fprintln(screen, terminal.RecordLabel+progress.record)
+	return run, progress.record, err
 }
 
-func (s *session) demo() error {
+// clientProgress reads the standard error of a client that reports [record.Progress] as JSON.
+// It keeps the record's path, and shows the rest as the client would have.
+type clientProgress struct {
+	stderr io.Writer
+	// eachSecond is off where a progress bar replaces those lines.
+	eachSecond bool
+	record     string
+}
+
+func (c *clientProgress) line(text string) {
+	var p record.Progress
+	switch {
+	case !strings.HasPrefix(text, "{") || json.Unmarshal([]byte(text), &p) != nil:
+		fmt.Fprintln(c.stderr, text)
+	case p.Record != "":
+		c.record = p.Record
+	case p.Second == nil && p.Line != "":
+		fmt.Fprintf(record.Printable(c.stderr), "%s-client: %s\n", demoProduct, p.Line)
+	case p.Second != nil && c.eachSecond:
+		fmt.Fprintln(record.Printable(c.stderr), p.Line)
+	}
+}
+
+func (d demo) run(ctx context.Context) error {
 	var closed, open *record.Run
-	err := s.onDemoCluster(func(p *rig.Product) (err error) {
-		s.printf("\n== closed loop: 100 requests outstanding\n")
-		if closed, _, err = s.demoRun(p, spec.Run{Load: spec.ClosedLoop(study.ThroughputThreads)}.Options()); err != nil {
+	err := d.onCluster(ctx, func(p *rig.Product) (err error) {
+		d.out.printf("\n== closed loop: 100 requests outstanding\n")
+		if closed, _, err = d.measure(ctx, p, demoClosedLoop()); err != nil {
 			return err
 		}
 		rate := max(1, min(int(closed.Throughput())/20, demoMaxRate))
-		s.printf("\n== open loop: %d requests per second in bursts of %s, whether or not replies arrive\n", rate, s.demoBurst(rate))
-		if open, _, err = s.demoRun(p, s.demoOpen(rate)); err != nil {
+		d.out.printf("\n== open loop: %d requests per second in bursts of %s, whether or not replies arrive\n", rate, d.burst(rate))
+		if open, _, err = d.measure(ctx, p, d.openLoop(rate)); err != nil {
 			return err
 		}
-		s.printf("\n== checking that every node has every acknowledged write\n")
-		return p.Do(s.ctx, s.aside(), "verify")
+		d.out.printf("\n== checking that every node has every acknowledged write\n")
+		return p.Do(ctx, d.out.aside(), "verify")
 	})
 	if err != nil {
 		return err
 	}
-	s.printf("\ndemo: closed loop %s, open loop %s, verified; the records are in results/%s\n", closed.Verdict.Word(), open.Verdict.Word(), demoProduct)
-	quiet := *s
-	quiet.Streams = rig.Streams{Stdout: io.Discard, Stderr: s.Stderr, Again: s.Again}
-	if err := quiet.report(); err != nil {
+	d.out.printf("\ndemo: closed loop %s, open loop %s, verified; the records are in results/%s\n", closed.Verdict.Word(), open.Verdict.Word(), demoProduct)
+	if err := writeReport(ctx, d.workspace, d.options, io.Discard, d.out.Stderr); err != nil {
 		return err
 	}
-	s.printf("open the report: %s\n", s.path(reportFile))
-	if err := s.writeResult(map[string]any{"closed": closed, "open": open, "verified": true, "report": s.path(reportFile)}); err != nil {
+	d.out.printf("open the report: %s\n", osfile.From(d.workspace.Root, reportFile))
+	if err := d.out.writeJSON(map[string]any{"closed": closed, "open": open, "verified": true, "report": osfile.From(d.workspace.Root, reportFile)}); err != nil {
 		return err
 	}
 	if status := sloStatus(closed, open); status != 0 {
-		s.say("demo: both runs must be VALID and meet the SLO")
+		d.out.say("demo: both runs must be VALID and meet the SLO")
 		return rig.ExitError(status)
 	}
 	return nil
@@ -148,59 +179,4 @@ func sloStatus(runs ...*record.Run) (status int) {
 		}
 	}
 	return status
-}
-
-// calm repeats the demo's runs, each after the host has been idle for a while. A run
-// that is INVALID then is a false alarm; one in twenty is allowed.
-func (s *session) calm() error {
-	const fullRuns, quickRuns = 20, 4
-	usual, shortened := fullRuns, s.options.On(option.QUICK)
-	if shortened {
-		usual = quickRuns
-	}
-	runs, err := strconv.Atoi(cmp.Or(s.options.Text(option.RUNS), strconv.Itoa(usual)))
-	if err != nil || runs < 1 || runs > 9999 {
-		return exit.Usagef("RUNS=%s: expected a number from 1 to 9999", s.options.Text(option.RUNS))
-	}
-	s.Last = false
-	valid, files, version := 0, []string(nil), ""
-	var records []*record.Run
-	err = s.onDemoCluster(func(p *rig.Product) error {
-		for n := range runs {
-			s.printf("\n== run %d of %d, once this host is idle\n", n+1, runs)
-			if err := s.Exec(s.ctx, s.Streams, nil, demoProduct+"-client", "quiet"); err != nil {
-				return err
-			}
-			load := spec.Run{Load: spec.ClosedLoop(study.ThroughputThreads)}.Options()
-			if n%2 == 1 {
-				load = s.demoOpen(demoMaxRate)
-			}
-			run, file, err := s.demoRun(p, load)
-			if err != nil {
-				return err
-			}
-			version = run.Cluster.Versions[run.Product]
-			files, records = append(files, file), append(records, run)
-			if run.Verdict.Valid {
-				valid++
-			}
-		}
-		return nil
-	})
-	if files != nil && s.ctx.Err() == nil {
-		s.printf("\n")
-		err = errors.Join(err, render.Write(s.Stdout, "md", summary.Table(records)))
-	}
-	s.printf("calm: %d of %d runs were VALID\n", valid, len(files))
-	result := map[string]any{"runs": len(files), "valid": valid, "records": files, "version": version}
-	if shortened {
-		note := quick.New("a few runs reveal only a host that rejects many of them", quick.Fewer(runs, fullRuns, "runs"))
-		result["quick"] = note
-		s.printf("%s\n", strings.Join(note.Lines(), "\n"))
-	}
-	err = cmp.Or(err, s.writeResult(result))
-	if err == nil && 20*valid < 19*runs {
-		err = errors.New("calm: at least 19 of 20 runs must be VALID")
-	}
-	return err
 }

@@ -1,6 +1,7 @@
 package raftrigcmd
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -11,33 +12,32 @@ import (
 	"raftrig/rig"
 )
 
-const netns = "netns"
-
 // deploy runs a command of the fleet's life, on EC2 or in namespaces.
-func (s *session) deploy(command string) error {
-	if s.onNetns() {
+func (f fleetCommands) deploy(ctx context.Context, command string) error {
+	if fleetKindOf(f.options).netns {
 		switch command {
 		case "env":
-			return s.netnsUp()
+			return f.netnsUp(ctx)
 		case "destroy":
-			return s.netnsDown()
+			return f.netnsDown(ctx)
 		}
 		return exit.Usagef("TOPOLOGY=netns has no %s: use env, or TOPOLOGY=multi_az for EC2", command)
 	}
-	if err := s.Build(s.ctx, s.Streams, "fleet"); err != nil {
+	if err := f.workspace.Build(ctx, f.out.Streams, "fleet"); err != nil {
 		return err
 	}
 	var stdin io.Reader = os.Stdin
-	if s.ctx.Done() == nil { // the clean-up after a failure cannot be interrupted, so it must not wait for an answer
+	if ctx.Done() == nil { // the clean-up after a failure cannot be interrupted, so it must not wait for an answer
 		stdin = strings.NewReader("")
 	}
-	err := s.print(deploycmd.Run(s.ctx, s.Workspace, s.options, stdin, s.Streams))
+	result, err := deploycmd.Run(ctx, f.workspace, f.options, stdin, f.out.Streams)
+	err = f.out.writeAny(f.options, result, err)
 	lines := strings.Split(fmt.Sprint(err), "\n") // one for each host or resource that has failed
 	if len(lines) == 1 {
 		return err
 	}
 	for _, line := range lines {
-		s.say("%s", line)
+		f.out.say("%s", line)
 	}
 	return rig.ExitError(exit.Failure)
 }

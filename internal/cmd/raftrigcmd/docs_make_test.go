@@ -30,7 +30,7 @@ func (v *validator) make(c doctest.Command) error {
 			return fmt.Errorf("%s: this test knows only the flags -C DIR and -s", arg)
 		}
 	}
-	s, err := v.session(c)
+	s, err := v.enter(c)
 	if err != nil {
 		return err
 	}
@@ -48,7 +48,7 @@ func (v *validator) make(c doctest.Command) error {
 			dir = v.root
 		}
 		if _, err = v.rule(dir, g.command); err == nil && dir != v.root {
-			g.product, err = s.Product(dir, s.passed()...)
+			g.product, err = s.products().open(dir, passedOn(s.options)...)
 		}
 		if err != nil {
 			return err
@@ -60,8 +60,8 @@ func (v *validator) make(c doctest.Command) error {
 
 // makeVariables validates those of the targets that only the root Makefile has. A target takes
 // the variables that its recipe or its help names.
-func (v *validator) makeVariables(s *session, goals []goal) error {
-	for _, x := range s.given() {
+func (v *validator) makeVariables(s *documented, goals []goal) error {
+	for _, x := range typedOptions(s.options) {
 		names := regexp.MustCompile(`\b` + regexp.QuoteMeta(x.Name) + `\b`).MatchString
 		if !slices.ContainsFunc(goals, func(g goal) bool {
 			rule, _ := v.rule(v.root, g.command) // a missing one names nothing
@@ -71,7 +71,7 @@ func (v *validator) makeVariables(s *session, goals []goal) error {
 		}
 		var err error
 		if x.Name == "PRODUCTS" {
-			_, err = s.products()
+			_, err = s.products().selected(v.ctx, s.options)
 		} else if o := option.Lookup(x.Name); o != nil {
 			_, err = o.Parse(x.Value)
 		}

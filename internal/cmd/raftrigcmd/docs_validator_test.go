@@ -36,9 +36,20 @@ type validator struct {
 // otherEnv are the variables that may precede a command although they are not its options.
 var otherEnv = []string{"NO_COLOR", "GOFLAGS", "TF_MIRROR", "TF_REQUIRED"}
 
-// session enters the command's folder. Its environment is validated like its options.
-func (v *validator) session(c doctest.Command) (*session, error) {
-	s := &session{ctx: v.ctx, Workspace: rig.Workspace{Root: v.root, Home: v.root}, Streams: rig.Streams{Stdout: io.Discard, Stderr: io.Discard}}
+func quietProgram(w rig.Workspace) *program {
+	return &program{workspace: w, out: newConsole(rig.Streams{Stdout: io.Discard, Stderr: io.Discard})}
+}
+
+// documented is a command line under validation.
+type documented struct {
+	*program
+	options option.Set
+	dashed  map[string]string
+}
+
+// enter changes to the command's folder. Its environment is validated like its options.
+func (v *validator) enter(c doctest.Command) (*documented, error) {
+	s := &documented{program: quietProgram(rig.Workspace{Root: v.root, Home: v.root})}
 	for _, word := range c.Env {
 		x, _ := option.ParseVar(word)
 		if o := option.Lookup(x.Name); o != nil && !slices.Contains(o.SourcesFor(""), option.Environment) {
@@ -52,51 +63,55 @@ func (v *validator) session(c doctest.Command) (*session, error) {
 }
 
 func (v *validator) raftrig(c doctest.Command) error {
-	s, err := v.session(c)
+	s, err := v.enter(c)
 	switch {
 	case err != nil:
 		return err
 	case c.Inline && slices.Equal(c.Args, []string{"completion"}):
 		return nil
 	case len(c.Args) > 0 && (c.Args[0] == "completion" || c.Args[0] == "home"): // they only print
-		return s.run(c.Args)
+		return s.run(v.ctx, c.Args)
 	}
 	if c.Args, s.dashed, err = option.Undash(c.Args); err != nil {
 		return err
 	}
-	l, err := s.parse(c.Args)
+	l, err := s.parser().parse(v.ctx, c.Args, s.options)
 	if err != nil {
 		return err
 	}
+	s.options = l.options
 	return v.goals(s, l.goals, c.Inline || l.help)
 }
 
 // goals validates a parsed line. With mayName, a command without options is only named, and need
 // not have those that it requires.
-func (v *validator) goals(s *session, goals []goal, mayName bool) error {
+func (v *validator) goals(s *documented, goals []goal, mayName bool) error {
 	if len(goals) > 0 && !slices.ContainsFunc(goals, func(g goal) bool { return g.product != nil || option.IsCommand(g.command) }) {
 		return v.makeVariables(s, goals)
 	}
-	if err := s.check(goals, false); err != nil {
+	checked, err := s.checkOptions(v.ctx, goals, s.options, s.dashed)
+	if err != nil {
 		return err
 	}
+	s.options = checked.options
 	for _, g := range goals {
 		if g.product == nil {
 			continue
 		}
-		if err := g.product.PrecheckCommand(s.ctx, g.command); err != nil {
+		if err := g.product.PrecheckCommand(v.ctx, g.command); err != nil {
 			return err
 		}
 	}
-	if mayName && len(goals) <= 1 && s.given() == nil {
+	if mayName && len(goals) <= 1 && typedOptions(s.options) == nil {
 		return nil
 	}
 	if slices.Contains(goals, goal{command: "compare"}) && s.options.Text(option.CONDITIONS)+s.options.Text(option.RTT) == "" {
-		s.options = s.options.With("CONDITIONS=cross-region") // instead of probing this host
+		checked.options = s.options.With("CONDITIONS=cross-region") // instead of probing this host
 	}
-	if _, err := s.conditions(goals); err != nil {
+	if _, err := s.resolveConditions(v.ctx, goals, &checked); err != nil {
 		return err
 	}
+	s.options = checked.options
 	if err := checkInventory(s, goals); err != nil {
 		return err
 	}
@@ -108,20 +123,21 @@ func (v *validator) goals(s *session, goals []goal, mayName bool) error {
 	return nil
 }
 
-func (v *validator) goal(s *session, g goal) error {
+func (v *validator) goal(s *documented, g goal) error {
 	// precheck leaves a first goal to validate itself, and builds no client for an emulated line.
 	s.options = s.options.For(g.command)
-	err := cmp.Or(s.precheck([]goal{{command: "version"}, g}, true), rig.PrecheckLoad(s.options.For(g.command)))
+	err := cmp.Or(s.precheck(s.options).line(v.ctx, []goal{{command: "version"}, g}, true), rig.PrecheckLoad(s.options.For(g.command)))
 	switch {
 	case err != nil:
 	case g.command == "predict":
 		var q predict.Question
-		err = cmp.Or(s.predictConditions(&q), s.predictLoad(&q))
+		p := predictor{s.workspace, s.products(), s.options, s.out}
+		err = cmp.Or(p.readConditions(&q), p.readLoad(&q))
 	case g.command == "recheck":
-		_, err = s.recheckFilter()
+		_, err = rechecker{s.workspace, s.products(), s.options, s.out}.filter(v.ctx)
 	case g == goal{command: "faults"}, g == goal{command: "power"}:
 		var products []*rig.Product
-		products, err = s.products(s.passed(option.PRODUCTS, option.FIGURES)...)
+		products, err = s.products().configured(v.ctx, s.options, option.FIGURES)
 		for _, p := range products {
 			err = cmp.Or(err, v.goal(s, goal{p, g.command}))
 		}
@@ -132,7 +148,7 @@ func (v *validator) goal(s *session, g goal) error {
 }
 
 // checkInventory validates the options that raftrig passes to fleet and deploy as text.
-func checkInventory(s *session, goals []goal) error {
+func checkInventory(s *documented, goals []goal) error {
 	for name, parse := range map[string]func(string) (int, error){
 		"CLUSTER": inventory.ParseSize, "CLIENTS": inventory.ParseClients, "SPARES": inventory.ParseSpares, "NON_VOTERS": inventory.ParseNonVoters,
 	} {
@@ -143,7 +159,7 @@ func checkInventory(s *session, goals []goal) error {
 	if topology := s.options.Text(option.TOPOLOGY); !slices.Contains([]string{"", netns, deploy.SingleAZ, deploy.MultiAZ}, topology) {
 		return fmt.Errorf("TOPOLOGY=%s: no command creates such a fleet", topology)
 	}
-	if rtt := s.options.Text(option.RTT); rtt != "" && slices.ContainsFunc(goals, writesEnv) {
+	if rtt := s.options.Text(option.RTT); rtt != "" && slices.ContainsFunc(goals, goal.writesEnv) {
 		_, err := time.ParseDuration(rtt)
 		return err
 	}
@@ -154,7 +170,7 @@ var libraryReadsRE = regexp.MustCompile(`(?m)^LIBRARY_READS :?= (.+)`)
 
 // client validates what PrecheckClient would build the product's client for. The common client
 // stands in for it, with a library's read levels.
-func (v *validator) client(s *session, g goal) error {
+func (v *validator) client(s *documented, g goal) error {
 	flags := append(strings.Fields(s.options.Text(option.FLAGS)), s.options.Args(option.READS, option.CONSISTENCY, option.LEADER, option.TO)...)
 	// A search and the whole safety check give the client their own scripts.
 	if faults := s.options.Text(option.FAULTS); g.command != "faults" || !option.IsSearch(faults) && !option.IsAll(faults) {

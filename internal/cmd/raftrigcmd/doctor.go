@@ -1,6 +1,7 @@
 package raftrigcmd
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -41,29 +42,38 @@ type checkup struct {
 	OrdinaryUser map[string][]string `json:"ordinary_user,omitempty"`
 }
 
-// doctor fails only if something that every command requires is missing.
-func (s *session) doctor() error {
-	result, err := s.checkup()
+// doctor finds what this host lacks for each product and feature.
+type doctor struct {
+	installed bool // raftrig is an installation, which requires no compiler
+	products  productOpener
+	options   option.Set
+	out       console
+}
+
+// run fails only if something that every command requires is missing.
+func (d doctor) run(ctx context.Context) error {
+	result, err := d.checkup(ctx)
 	if err != nil {
 		return err
 	}
-	err = s.print(result, nil)
+	err = d.out.writeAny(d.options, result, nil)
 	if err == nil && len(result.Required) > 0 {
 		return rig.ExitError(exit.Failure)
 	}
 	return err
 }
 
-func (s *session) checkup() (*checkup, error) {
+func (d doctor) checkup(ctx context.Context) (*checkup, error) {
 	basics := needs{capability.Debian("make", "make")}
-	if !s.Installed() {
+	if !d.installed {
 		basics = append(basics, capability.Program("go", "install Go 1.27 or newer from https://go.dev/dl"))
 	}
 	c := &checkup{Products: map[string][]string{}, Features: map[string][]string{}, OrdinaryUser: map[string][]string{}}
-	if c.Required = lacking(capability.Self.Missing(basics...)...); len(c.Required) > 0 {
+	c.Required = lacking(capability.Self.Missing(basics...)...)
+	if len(c.Required) > 0 {
 		return c, nil
 	}
-	products, err := s.products(s.passed(option.PRODUCTS)...)
+	products, err := d.products.configured(ctx, d.options)
 	if err != nil {
 		return nil, err
 	}
@@ -71,11 +81,11 @@ func (s *session) checkup() (*checkup, error) {
 	defer asking.Wait()
 	asking.Go(func() {
 		for _, p := range products {
-			missing, err := p.Missing(s.ctx)
+			missing, err := p.Missing(ctx)
 			if err != nil {
 				missing = err.Error()
 			}
-			c.Products[p.Name] = lacking(strings.TrimPrefix(missing, "no "+p.Name+" server: "), p.LacksMemory(s.ctx))
+			c.Products[p.Name] = lacking(strings.TrimPrefix(missing, "no "+p.Name+" server: "), p.LacksMemory(ctx))
 		}
 	})
 	for _, f := range features {

@@ -2,11 +2,13 @@ package raftrigcmd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/fault/faultcost"
@@ -17,92 +19,77 @@ import (
 	"raftrig/internal/study/faults"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/osfile"
-	"raftrig/record"
 	"raftrig/rig"
 )
 
-// figures measures what figures/ holds and rewrites the tables.
-func (s *session) figures() (err error) {
-	if s.Installed() {
-		return exit.Usagef("figures requires a checkout of raftrig")
-	}
-	s.Last = false
-	var matrixErr error
-	if s.options.On(option.LONG) {
-		matrix := *s
-		matrix.options = s.options.For("faults").Without(option.SLO, option.QUICK) // they are meant for choose
-		matrix.options = matrix.options.With(option.NAME.Is("figures-"+record.Commit), option.REPEATS.Is(cmp.Or(s.options.Text(option.REPEATS), "1")), option.FIGURES.Is(cmp.Or(s.options.Text(option.FIGURES), "figures")))
-		series, opened := matrix.faultSeries() // it also outlasts an interruption of choose
-		if opened != nil {
-			return opened
-		}
-		defer func() { err = cmp.Or(err, series.Close(s.ctx)) }()
-		if matrixErr = matrix.faultsIn(series); matrixErr != nil && !isResult(matrixErr) {
-			return matrixErr
-		}
-	}
-	err = s.compare("figures")
-	if err != nil && !isResult(err) { // the tables mark what is INVALID
-		return err
-	}
-	return cmp.Or(s.Make(s.ctx, s.Streams, "table"), err, matrixErr)
+// faultCampaign is the root's command faults, which runs that of each selected product.
+type faultCampaign struct {
+	root     string
+	products productOpener
+	plans    planner
+	options  option.Set
+	out      console
 }
 
-func (s *session) faults() error {
-	if option.IsAll(s.options.Text(option.FAULTS)) {
-		return s.safety(nil)
+func (c faultCampaign) run(ctx context.Context) error {
+	switch script := c.options.Text(option.FAULTS); {
+	case option.IsAll(script):
+		products, err := c.products.configured(ctx, c.options)
+		if err != nil {
+			return err
+		}
+		return checkSafety(ctx, c.out, c.options, products)
+	case option.IsSearch(script):
+		return c.out.collectJSON(func(streams rig.Streams) error { return c.search(ctx, streams) })
 	}
-	if option.IsSearch(s.options.Text(option.FAULTS)) {
-		return s.collect(s.search)
-	}
-	series, err := s.faultSeries()
+	series, err := c.openSeries()
 	if err != nil {
 		return err
 	}
-	s.Last = false // the series must be closed
-	err = s.faultsIn(series)
-	return cmp.Or(err, series.Close(s.ctx))
+	c.out.Last = false // the series must be closed
+	err = c.measure(ctx, series)
+	return cmp.Or(err, series.Close(ctx))
 }
 
-// faultsName is that of each product's plan.
-func (s *session) faultsName() string {
-	name := cmp.Or(s.options.Text(option.NAME), "faults")
-	if s.options.On(option.QUICK) {
+// name is that of each product's plan.
+func (c faultCampaign) name() string {
+	name := cmp.Or(c.options.Text(option.NAME), "faults")
+	if c.options.On(option.QUICK) {
 		name += option.QuickSuffix
 	}
 	return name
 }
 
-func (s *session) faultSeries() (*study.Series, error) {
-	return study.OpenSeries(filepath.Join(s.Root, "results", "faults", filepath.Base(s.faultsName())+".journal"))
+func (c faultCampaign) openSeries() (*study.Series, error) {
+	return study.OpenSeries(filepath.Join(c.root, "results", "faults", filepath.Base(c.name())+".journal"))
 }
 
-// faultsIn measures each product, also after one has failed, and prints them side by side.
-func (s *session) faultsIn(series *study.Series) error {
-	if s.options.On(option.QUICK) && s.options.Has(option.FIGURES) {
+// measure measures each product, also after one has failed, and prints them side by side.
+func (c faultCampaign) measure(ctx context.Context, series *study.Series) error {
+	if c.options.On(option.QUICK) && c.options.Has(option.FIGURES) {
 		return exit.Usagef("FIGURES: a quick run has too few samples to publish: remove FIGURES or QUICK")
 	}
-	products, err := s.products(s.passed(option.PRODUCTS, option.FIGURES)...)
+	products, err := c.products.configured(ctx, c.options, option.FIGURES)
 	if err != nil {
 		return err
 	}
 	var files []string
 	// Each product's table is progress. A terminal keeps it in view, and elsewhere the result repeats it.
-	each, shown := s.aside(), terminal.Is(s.Stdout)
+	each, shown := c.out.aside(), terminal.Is(c.out.Stdout)
 	if !shown {
 		each.Stdout = io.Discard
 	}
-	failed := s.despiteFailures(s.inTurn(products), func(p *rig.Product) error {
-		file := filepath.Join(cmp.Or(s.options.Text(option.OUT), filepath.Join("results", p.Name)), s.faultsName()+".csv")
-		current, err := series.Do(s.ctx, p.Name, s.path(file), func(replay bool) error {
+	failed := despiteFailures(ctx, c.out.messages, c.queue(ctx, products), func(p *rig.Product) error {
+		file := filepath.Join(cmp.Or(c.options.Text(option.OUT), filepath.Join("results", p.Name)), c.name()+".csv")
+		current, err := series.Do(ctx, p.Name, osfile.From(c.root, file), func(replay bool) error {
 			if replay {
 				p, _ = p.With(option.RAFTRIG_REPLAY.Is(1)) // a valid option
 			}
-			return p.Do(s.ctx, each, "faults")
+			return p.Do(ctx, each, "faults")
 		})
-		if err != nil && !isResult(err) && s.ctx.Err() == nil {
-			err = rig.ExitError(s.status(err))
-			s.say("faults: %s failed; see above", p.Name)
+		if isFailure(err) && ctx.Err() == nil {
+			err = rig.ExitError(c.out.status(ctx, err))
+			c.out.say("faults: %s failed; see above", p.Name)
 			shown = false // perhaps before its table
 		}
 		// After a usage error, stored runs under that name are another plan's.
@@ -111,14 +98,14 @@ func (s *session) faultsIn(series *study.Series) error {
 		}
 		return err
 	})
-	if s.ctx.Err() != nil {
-		return cmp.Or(s.inRoot(func() error { return violationIn(files) }), s.ctx.Err())
+	if ctx.Err() != nil {
+		return cmp.Or(inRoot(c.root, func() error { return violationIn(files) }), ctx.Err())
 	}
 	if files == nil {
 		return cmp.Or(failed, errors.New("faults: no product could be measured: raftrig doctor lists what is missing"))
 	}
 	// Each product's command has judged its runs, and printed its error.
-	return cmp.Or(s.inRoot(func() error { return s.writeFaults(files, shown) }), failed)
+	return cmp.Or(inRoot(c.root, func() error { return c.writeCosts(files, shown) }), failed)
 }
 
 // violationIn returns an error for a safety violation in the CSV files of an interrupted series.
@@ -132,17 +119,17 @@ func violationIn(files []string) error {
 	return nil
 }
 
-// writeFaults prints the costs in the products' CSV files, or with brief only the table that compares them.
-func (s *session) writeFaults(files []string, brief bool) error {
+// writeCosts prints the costs in the products' CSV files, or with brief only the table that compares them.
+func (c faultCampaign) writeCosts(files []string, brief bool) error {
 	all, err := faultcost.Read(files)
 	if err != nil {
 		return rig.UsageError{Err: err}
 	}
-	if s.options.On(option.QUICK) {
+	if c.options.On(option.QUICK) {
 		faults.MarkQuick(all)
 	}
 	for _, p := range all {
-		if folder := s.options.Text(option.FIGURES); folder != "" {
+		if folder := c.options.Text(option.FIGURES); folder != "" {
 			if _, err := figures.KeepRuns(folder, p.Product, "faults", p.Files); err != nil {
 				return err
 			}
@@ -152,8 +139,37 @@ func (s *session) writeFaults(files []string, brief bool) error {
 	if brief {
 		result = render.With(result, faultcost.Comparison(all))
 	}
-	return render.Write(s.ToResult().Stdout, s.options.Text(option.FORMAT), result)
+	return c.out.writeResult(c.options.Text(option.FORMAT), result)
 }
 
-// path counts a relative one from the root.
-func (s *session) path(file string) string { return osfile.From(s.Root, file) }
+// search runs faults with FAULTS=random on each product, also after one has failed.
+func (c faultCampaign) search(ctx context.Context, streams rig.Streams) error {
+	if c.options.Has(option.FIGURES) {
+		return exit.Usagef("FIGURES: a search has no figures to publish: remove it")
+	}
+	products, err := c.products.configured(ctx, c.options)
+	if err != nil {
+		return err
+	}
+	var outcomes []string
+	failed := despiteFailures(ctx, c.out.messages, c.queue(ctx, products), func(p *rig.Product) error {
+		err := p.Do(ctx, streams, "faults")
+		outcome := "passed"
+		if isResult(err) {
+			outcome = "undecided"
+		} else if err != nil {
+			outcome = "FAILED"
+		}
+		outcomes = append(outcomes, p.Name+" "+outcome)
+		c.out.printf("\n")
+		return err
+	})
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if outcomes == nil {
+		return errors.New("faults: no product could be searched: raftrig doctor lists what is missing")
+	}
+	c.out.printf("%s\n", strings.Join(outcomes, ", "))
+	return failed
+}

@@ -1,6 +1,7 @@
 package raftrigcmd
 
 import (
+	"context"
 	"slices"
 	"strings"
 
@@ -30,67 +31,73 @@ Exit status: 0 success, 1 failure, 2 usage, 3 INVALID, 4 SLO missed,
 130 interrupted. Under make every failure is 2.
 `
 
-func (s *session) help(l line) error {
+// helpPrinter prints the help that a line asks for.
+type helpPrinter struct {
+	workspace rig.Workspace
+	out       console
+	byMake    bool
+}
+
+func (h helpPrinter) print(ctx context.Context, l line) {
 	switch {
 	case l.goals != nil:
 		for _, g := range l.goals {
-			s.commandHelp(g)
+			h.commandHelp(g)
 		}
 	case l.product != nil:
-		s.printf("usage: raftrig %[1]s COMMAND... [OPTION...]\n   or: make -C %[1]s COMMAND... [NAME=value...]\n", l.product.Argument())
-		main := s.guide("client", l.product)
-		s.printf("\nCommands:\n")
-		option.WriteCommands(s.Stdout, slices.Concat(option.ProductCommands, targets(l.product.Folder)))
-		option.WriteOptions(s.Stdout, "", func(o *option.Option) bool {
+		h.out.printf("usage: raftrig %[1]s COMMAND... [OPTION...]\n   or: make -C %[1]s COMMAND... [NAME=value...]\n", l.product.Argument())
+		main := h.guide("client", l.product)
+		h.out.printf("\nCommands:\n")
+		option.WriteCommands(h.out.Stdout, slices.Concat(option.ProductCommands, targets(l.product.Folder)))
+		option.WriteOptions(h.out.Stdout, "", func(o *option.Option) bool {
 			general := o.Group == option.Load || o.Group == option.Server || option.In(o.Name, option.CLUSTER, option.CLIENTS)
 			return o.Of(l.product.Name) && (general || o.Products != nil) && !slices.Contains(main, o.Name)
 		})
-		s.printf("\nraftrig %s help COMMAND lists all options of a command.\n", l.product.Name)
-	case !l.all && terminal.Is(s.Stdout): // a pipe keeps the complete list, which scripts search
-		option.WriteOverview(s.Stdout, builtIn(), s.byMake)
+		h.out.printf("\nraftrig %s help COMMAND lists all options of a command.\n", l.product.Name)
+	case !l.all && terminal.Is(h.out.Stdout): // a pipe keeps the complete list, which scripts search
+		option.WriteOverview(h.out.Stdout, builtIn(), h.byMake)
 	default:
-		s.printf("raftrig load-tests Raft implementations.\n")
-		s.guide("", nil)
-		s.printf("%s", usage)
-		option.WriteTopics(s.Stdout)
-		if s.Home != "" && !s.Installed() {
-			s.printf("\nIn a checkout:\n")
-			option.WriteCommands(s.Stdout, targets(s.Home))
+		h.out.printf("raftrig load-tests Raft implementations.\n")
+		h.guide("", nil)
+		h.out.printf("%s", usage)
+		option.WriteTopics(h.out.Stdout)
+		if h.workspace.Home != "" && !h.workspace.Installed() {
+			h.out.printf("\nIn a checkout:\n")
+			option.WriteCommands(h.out.Stdout, targets(h.workspace.Home))
 		}
-		if products, err := s.Products(s.ctx); err == nil {
-			s.printf("\n%s", option.Wrap("Products:", strings.Join(products, " ")+", or a folder.", len("Products: ")))
+		if products, err := h.workspace.Products(ctx); err == nil {
+			h.out.printf("\n%s", option.Wrap("Products:", strings.Join(products, " ")+", or a folder.", len("Products: ")))
 		}
-		s.printf(statuses)
+		h.out.printf(statuses)
 	}
-	return nil
 }
 
-func (s *session) commandHelp(g goal) {
+func (h helpPrinter) commandHelp(g goal) {
 	if g.command == "options" {
-		option.WriteOptions(s.Stdout, "", func(*option.Option) bool { return true })
-		s.printf(optionForms)
+		option.WriteOptions(h.out.Stdout, "", func(*option.Option) bool { return true })
+		h.out.printf(optionForms)
 		return
 	}
 	describe := func(prefix string, commands []option.Command) {
 		if i := slices.IndexFunc(commands, func(c option.Command) bool { return c.Name == g.command }); i >= 0 {
 			head := "raftrig " + prefix + g.command + ":"
-			s.printf("%s", option.Wrap(head, commands[i].Help, len(head)+1))
+			h.out.printf("%s", option.Wrap(head, commands[i].Help, len(head)+1))
 		}
 	}
 	if g.product == nil {
-		describe("", slices.Concat(option.RootCommands, targets(s.Home)))
+		describe("", slices.Concat(option.RootCommands, targets(h.workspace.Home)))
 		describe("PRODUCT ", option.ProductCommands)
 	} else {
 		describe(g.product.Name+" ", slices.Concat(option.ProductCommands, targets(g.product.Folder)))
 	}
-	main := s.guide(g.command, g.product)
-	option.WriteOptions(s.Stdout, g.command, func(o *option.Option) bool {
+	main := h.guide(g.command, g.product)
+	option.WriteOptions(h.out.Stdout, g.command, func(o *option.Option) bool {
 		return relevant(o, g.product, g.command) && !slices.Contains(main, o.Name)
 	})
 }
 
 // guide prints a command's examples and main options, and returns the latter.
-func (s *session) guide(command string, p *rig.Product) (main []string) {
+func (h helpPrinter) guide(command string, p *rig.Product) (main []string) {
 	guide, product, title := option.Guides[command], demoProduct, "\nExamples:\n"
 	if p != nil {
 		product = p.Name
@@ -101,7 +108,7 @@ func (s *session) guide(command string, p *rig.Product) (main []string) {
 		} else if p != nil && !strings.HasPrefix(example, product+" ") {
 			continue
 		}
-		s.printf("%s  raftrig %s\n", title, strings.Replace(example, "TWO", strings.Join(builtIn()[:2], ","), 1))
+		h.out.printf("%s  raftrig %s\n", title, strings.Replace(example, "TWO", strings.Join(builtIn()[:2], ","), 1))
 		title = ""
 	}
 	for _, name := range guide.Main {
@@ -109,7 +116,7 @@ func (s *session) guide(command string, p *rig.Product) (main []string) {
 			main = append(main, name)
 		}
 	}
-	option.WriteSection(s.Stdout, "Main options", command, main)
+	option.WriteSection(h.out.Stdout, "Main options", command, main)
 	return main
 }
 

@@ -1,6 +1,7 @@
 package raftrigcmd
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,15 +14,10 @@ import (
 	"raftrig/rig"
 )
 
-// goal is a command, of a product or else of the root.
-type goal struct {
-	product *rig.Product
-	command string
-}
-
 // line is a parsed command line.
 type line struct {
-	goals []goal
+	goals   []goal
+	options option.Set
 	// all asks for the complete help on a terminal too.
 	help, all bool
 	// product is the last one that was named.
@@ -31,20 +27,30 @@ type line struct {
 // developing are the targets of the root Makefile that raftrig leaves to make.
 var developing = []string{"test", "test-slow", "lint", "bench", "bench-frontend", "soak", "detect", "table", "proto", "dist", "install"}
 
-// here returns the working directory if it is a product's folder.
-func (s *session) here() string {
+// workingProduct returns the working directory if it is a product's folder, or else "".
+func workingProduct() string {
 	if wd, err := os.Getwd(); err == nil && rig.IsProduct(wd) {
 		return wd
 	}
 	return ""
 }
 
+func withoutOptions(args []string) []string {
+	return slices.DeleteFunc(slices.Clone(args), func(arg string) bool { _, ok := option.ParseVar(arg); return ok })
+}
+
+// lineParser reads goals and options from arguments. It opens the products that they name.
+type lineParser struct {
+	workspace rig.Workspace
+	products  productOpener
+}
+
 // folder returns the folder of the product that a word names, or "".
-func (s *session) folder(word string) string {
+func (r lineParser) folder(word string) string {
 	here, _ := filepath.Abs(word)
 	candidates := []string{here}
 	if !strings.Contains(word, "/") && word != "." && word != ".." {
-		candidates = []string{filepath.Join(s.Root, word), filepath.Join(s.Home, word), here}
+		candidates = []string{filepath.Join(r.workspace.Root, word), filepath.Join(r.workspace.Home, word), here}
 	}
 	if i := slices.IndexFunc(candidates, rig.IsProduct); i >= 0 {
 		return candidates[i]
@@ -53,15 +59,16 @@ func (s *session) folder(word string) string {
 }
 
 // parse reads words as make would: PRODUCT.COMMAND, or a product followed by its
-// commands, or a command of the root. Options may stand anywhere.
-func (s *session) parse(args []string) (l line, err error) {
+// commands, or a command of the root. Options may stand anywhere, and are added to the given ones.
+func (r lineParser) parse(ctx context.Context, args []string, options option.Set) (l line, err error) {
+	l.options = options
 	var words []string
 	for _, arg := range args {
 		if v, ok := option.ParseVar(arg); ok {
-			s.options = s.options.Add(option.CommandLine, s.accumulated(s.anchored(v)))
+			l.options = l.options.Add(option.CommandLine, accumulated(l.options, r.anchored(v)))
 		} else if slices.Contains([]string{"help", "-h", "-help", "--help"}, arg) {
 			l.help = true
-		} else if product, ok := strings.CutSuffix(arg, ".help"); ok && s.folder(product) != "" {
+		} else if product, ok := strings.CutSuffix(arg, ".help"); ok && r.folder(product) != "" {
 			l.help, words = true, append(words, product)
 		} else {
 			words = append(words, strings.Replace(arg, "--version", "version", 1))
@@ -70,23 +77,23 @@ func (s *session) parse(args []string) (l line, err error) {
 	opened := map[string]*rig.Product{}
 	open := func(folder string) (err error) {
 		if opened[folder] == nil {
-			opened[folder], err = s.Product(folder, s.passed()...)
+			opened[folder], err = r.products.open(folder, passedOn(l.options)...)
 		}
 		l.product = opened[folder]
 		return err
 	}
-	if here := s.here(); here != "" {
+	if here := workingProduct(); here != "" {
 		if err := open(here); err != nil {
 			return l, err
 		}
 	}
 	for _, word := range words {
 		name, command := word, ""
-		if before, after, ok := strings.Cut(word, "."); ok && before != "" && s.folder(word) == "" {
+		if before, after, ok := strings.Cut(word, "."); ok && before != "" && r.folder(word) == "" {
 			name, command = before, after
 		}
 		isRoot := rootCommands[word] != nil || slices.Contains(developing, word) || l.help && word == "options"
-		switch folder := s.folder(name); {
+		switch folder := r.folder(name); {
 		case l.help && word == "all":
 			l.all = true
 		case folder != "":
@@ -103,17 +110,39 @@ func (s *session) parse(args []string) (l line, err error) {
 		case isProductCommand(word):
 			return l, exit.Usagef("%s requires a product: raftrig hashiraft %s", word, word)
 		default:
-			return l, s.unknown(word)
+			return l, r.unknown(ctx, word)
 		}
 	}
 	l.help = l.help || l.goals == nil
 	return l, nil
 }
 
+// anchored makes the paths of an option absolute if they count from the working directory,
+// because make runs in the product's folder and the plans in the root.
+func (r lineParser) anchored(v option.Var) option.Var {
+	here, err := os.Getwd()
+	switch {
+	case err != nil:
+	case v.Name == "SERVER_PROGRAM" && strings.Contains(v.Value, "/"), option.In(v.Name, option.A, option.B) && here != r.workspace.Root:
+		if osfile.IsRegular(v.Value) {
+			v.Value, _ = filepath.Abs(v.Value)
+		}
+	case v.Name == option.PRODUCTS.String():
+		names := typed.List(v.Value)
+		for i, name := range names {
+			if strings.Contains(name, "/") && rig.IsProduct(name) && !rig.IsProduct(osfile.From(r.workspace.Root, name)) {
+				names[i] = filepath.Join(here, name)
+				v.Value = strings.Join(names, " ")
+			}
+		}
+	}
+	return v
+}
+
 // accumulated adds a LOGS to an earlier one, because a shell makes several words of LOGS={a,b}.log.
-func (s *session) accumulated(v option.Var) option.Var {
-	if option.In(v.Name, option.LOGS) && v.Value != "" && s.options.Has(option.LOGS) {
-		v.Value = s.options.Text(option.LOGS) + "," + v.Value
+func accumulated(options option.Set, v option.Var) option.Var {
+	if option.In(v.Name, option.LOGS) && v.Value != "" && options.Has(option.LOGS) {
+		v.Value = options.Text(option.LOGS) + "," + v.Value
 	}
 	return v
 }
@@ -137,14 +166,14 @@ func commandNames() []string {
 	return names
 }
 
-func (s *session) unknown(word string) error {
+func (r lineParser) unknown(ctx context.Context, word string) error {
 	if strings.HasPrefix(word, "-") {
 		return exit.Usagef("%s: options have the form --name value or NAME=value: raftrig help options lists them", word)
 	}
-	if osfile.IsRegular(s.path(word + "/Makefile")) {
+	if osfile.IsRegular(osfile.From(r.workspace.Root, word+"/Makefile")) {
 		return exit.Usagef("%s is not a product: end its Makefile with include $(shell raftrig home)/common.mk", word)
 	}
-	products, _ := s.Products(s.ctx)
+	products, _ := r.workspace.Products(ctx)
 	if near := typed.Nearest(word, append(commandNames(), products...)); near != "" {
 		return exit.Usagef("%s is not a command or a product: did you mean %s?", word, near)
 	}

@@ -1,26 +1,20 @@
-// Package raftrigcmd is the command line of raftrig, and what the recipes of make call.
 package raftrigcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 	"syscall"
 
 	"raftrig/internal/cmd/recordcmd"
 	"raftrig/internal/cmd/sweepcmd"
 	"raftrig/internal/option"
 	"raftrig/internal/render/terminal"
-	"raftrig/internal/study/commands"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/interrupt"
-	"raftrig/internal/text/hint"
-	"raftrig/internal/text/secret"
 	"raftrig/record"
 	"raftrig/rig"
 )
@@ -29,30 +23,23 @@ import (
 func Main() {
 	ctx, again := interrupt.Watch()
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a closed pipe must not prevent the clean-up
-	s := &session{ctx: ctx, Streams: rig.Streams{Stdout: os.Stdout, Stderr: os.Stderr, Again: again, Last: true}}
-	err := s.run(os.Args[1:])
-	s.openScreen(nil) // an early error is fitted and colored too
-	status := s.status(err)
-	if s.closeScreen != nil {
-		s.closeScreen()
+	p := &program{out: newConsole(rig.Streams{Stdout: os.Stdout, Stderr: os.Stderr, Again: again, Last: true})}
+	err := p.run(ctx, os.Args[1:])
+	p.openScreen(nil, option.Set{}) // an early error is fitted and colored too
+	status := p.out.status(ctx, err)
+	if p.closeScreen != nil {
+		p.closeScreen()
 	}
 	os.Exit(status)
 }
 
-// session is one invocation.
-type session struct {
-	ctx context.Context
-	rig.Streams
-	rig.Workspace
-	// options has only the command line until check has read the other sources.
-	options option.Set
-	// uses are the variables of the selected products' Makefiles.
-	uses []string
-	// dashed are the spellings of the options that were given as --name.
-	dashed map[string]string
+// program is one process of raftrig. It takes a command line through the steps that the package
+// comment lists, and gives each what it needs.
+type program struct {
+	out       console
+	workspace rig.Workspace
+	// byMake means that a recipe has called raftrig, and that make handles the prerequisites.
 	byMake bool
-	// serverOptions were given, and have an effect only if client starts a cluster.
-	serverOptions []string
 	// closeScreen is nil until openScreen.
 	closeScreen func()
 }
@@ -60,169 +47,158 @@ type session struct {
 // tools are the programs whose own command lines raftrig passes on.
 var tools = []string{"fleet", "aeron-model"}
 
-func (s *session) run(args []string) (err error) {
-	if len(args) > 0 && args[0] == "make" {
-		return s.fromMake(args[1:])
+// run dispatches the commands that have arguments of their own, and reads any other line as goals.
+func (p *program) run(ctx context.Context, args []string) (err error) {
+	first, rest := "", args
+	if len(args) > 0 {
+		first, rest = args[0], args[1:]
 	}
-	if s.Workspace, err = rig.Find(); err != nil {
+	if first == "make" {
+		return p.runRecipe(ctx, rest)
+	}
+	if p.workspace, err = rig.Find(); err != nil {
 		return err
 	}
-	if len(args) > 0 && args[0] == "record" {
+	switch {
+	case first == "record":
 		signal.Reset() // there is nothing to clean up, and checking a history can take long
-		return recordcmd.Run(args[1:], s.Stdout, s.Stderr)
+		return recordcmd.Run(rest, p.out.Stdout, p.out.Stderr)
+	case first == "sweep" && workingProduct() == "": // in a product's folder, it measures
+		return sweepcmd.Run(ctx, rest, p.out.Stdout, p.out.Stderr)
+	case slices.Contains(tools, first):
+		return p.execTool(ctx, first, rest)
+	case first == "completion":
+		return completer{p.parser(), p.out}.run(ctx, rest)
+	case first == "home":
+		return p.printHome(rest)
 	}
-	if len(args) > 0 && args[0] == "sweep" && s.here() == "" { // in a product's folder, it measures
-		return sweepcmd.Run(s.ctx, args[1:], s.Stdout, s.Stderr)
-	}
-	if len(args) > 0 && slices.Contains(tools, args[0]) {
-		return s.passOn(args[0], args[1:])
-	}
-	if len(args) > 0 && args[0] == "completion" {
-		return s.completion(args[1:])
-	}
-	if len(args) > 0 && args[0] == "home" {
-		return s.home(args[1:])
-	}
-	if args, s.dashed, err = option.Undash(args); err != nil {
+	return p.runLine(ctx, args)
+}
+
+func (p *program) runLine(ctx context.Context, args []string) error {
+	args, dashed, err := option.Undash(args)
+	if err != nil {
 		return rig.UsageError{Err: err}
 	}
-	line, err := s.parse(args)
+	line, err := p.parser().parse(ctx, args, option.Set{})
 	if err != nil {
 		return err
 	}
 	if line.help {
 		// An unknown flag may have taken the only command as its value.
-		for _, v := range s.given() {
-			if flag := s.dashed[v.Name]; flag != "" && line.goals == nil && option.Lookup(v.Name) == nil {
+		for _, v := range typedOptions(line.options) {
+			if flag := dashed[v.Name]; flag != "" && line.goals == nil && option.Lookup(v.Name) == nil {
 				return rig.UsageError{Err: option.UnknownDashed(flag)}
 			}
 		}
-		return s.help(line)
+		p.help().print(ctx, line)
+		return nil
 	}
-	if err := s.check(line.goals, false); err != nil {
-		return err
-	}
-	s.openScreen(line.goals)
-	s.separateResults()
-	c, err := s.conditions(line.goals)
-	if err == nil {
-		err = s.precheck(line.goals, c != nil)
-	}
+	checked, err := p.checkOptions(ctx, line.goals, line.options, dashed)
 	if err != nil {
 		return err
 	}
-	if c != nil {
-		return s.emulate(c, line.goals, withoutOptions(args))
-	}
-	return s.carryOut(line.goals)
-}
-
-func withoutOptions(args []string) []string {
-	return slices.DeleteFunc(slices.Clone(args), func(arg string) bool { _, ok := option.ParseVar(arg); return ok })
-}
-
-// passOn runs a tool in the working directory, from which its arguments count.
-func (s *session) passOn(tool string, args []string) error {
-	if err := s.Build(s.ctx, s.Streams, tool); err != nil {
+	p.out.warn(checked.warnings)
+	p.prepareOutput(line.goals, checked.options)
+	conditions, err := p.resolveConditions(ctx, line.goals, &checked)
+	if err != nil {
 		return err
 	}
-	return syscall.Exec(s.Bin(tool), append([]string{s.Bin(tool)}, args...), os.Environ())
+	if err := p.precheck(checked.options).line(ctx, line.goals, conditions != nil); err != nil {
+		return err
+	}
+	if conditions != nil {
+		return p.privateFleet(checked.options).run(ctx, conditions, line.goals, withoutOptions(args))
+	}
+	return p.goalRunner(checked).runAll(ctx, p.out, line.goals)
 }
 
-// carryOut runs the goals in order. An INVALID run or a missed SLO is a result, so the
-// remaining goals still run; after a failure only the clean-up does. The first error counts.
-func (s *session) carryOut(goals []goal) error {
-	var first error
-	failed, last := false, s.Last
-	for i, g := range goals {
-		one := *s
-		one.Last = last && first == nil && i == len(goals)-1
-		if failed {
-			var runs bool
-			if g, runs = s.afterFailure(g); !runs {
-				continue
-			}
-			one.ctx = context.WithoutCancel(s.ctx)
+// checkOptions also lets error messages say where each option is set.
+func (p *program) checkOptions(ctx context.Context, goals []goal, typed option.Set, dashed map[string]string) (checkedOptions, error) {
+	checked, err := optionChecker{p.workspace, p.products(), dashed}.check(ctx, goals, typed)
+	p.out.locateOptions(checked.options)
+	return checked, err
+}
+
+// resolveConditions returns what is to be emulated, or nil. It gives the options the CLUSTER that ZONES implies.
+func (p *program) resolveConditions(ctx context.Context, goals []goal, checked *checkedOptions) (_ *record.Conditions, err error) {
+	if !slices.ContainsFunc(goals, goal.emulates) {
+		return nil, nil
+	}
+	if checked.options, err = sizedByZones(checked.options); err != nil {
+		return nil, err
+	}
+	p.out.locateOptions(checked.options)
+	return newConditionResolver(p.workspace, p.products(), checked.options, p.out.messages).resolve(ctx, goals)
+}
+
+func (p *program) planner() planner { return planner{p.workspace, p.out.messages} }
+
+func (p *program) products() productOpener { return productOpener{p.workspace, p.planner().run} }
+
+func (p *program) parser() lineParser { return lineParser{p.workspace, p.products()} }
+
+func (p *program) help() helpPrinter { return helpPrinter{p.workspace, p.out, p.byMake} }
+
+func (p *program) precheck(options option.Set) precheck {
+	return precheck{p.workspace, p.planner(), options, p.out.aside(), p.byMake}
+}
+
+func (p *program) privateFleet(options option.Set) privateFleet {
+	return privateFleet{p.workspace, p.products(), options, p.out}
+}
+
+func (p *program) goalRunner(checked checkedOptions) goalRunner {
+	return goalRunner{p.workspace, p.products(), p.planner(), checked, p.byMake}
+}
+
+// prepareOutput opens the screen, and then reserves the standard output for results if FORMAT asks for that.
+func (p *program) prepareOutput(goals []goal, options option.Set) {
+	p.openScreen(goals, options)
+	p.out = p.out.forJSON(options)
+}
+
+// openScreen shows the goals' progress on a terminal, until closeScreen. Commands that may ask
+// the user, and those that make carries out, keep the terminal to themselves.
+func (p *program) openScreen(goals []goal, options option.Set) {
+	interactive := func(g goal) bool {
+		return g.product == nil && (option.Deploys(g.command) || rootCommands[g.command] == nil)
+	}
+	if p.closeScreen != nil || p.out.Stdout != os.Stdout || p.out.Stderr != os.Stderr || slices.ContainsFunc(goals, interactive) {
+		return
+	}
+	// Logs, documents and what a Makefile's own targets print are not raftrig's to lay out.
+	verbatim := !slices.Contains([]string{"", "text"}, options.From().Text(option.FORMAT))
+	title := []string{"running"}
+	for _, g := range goals {
+		verbatim = verbatim || g.command == "logs" || !option.IsCommand(g.command) && g.command != "calibrate"
+		if option.IsCommand(g.command) {
+			title = append(title, g.command)
 		}
-		one.separateCSV(goals, g)
-		err := one.do(g)
-		if g.product == nil && ofFleet(g.command) && i < len(goals)-1 { // it may have written .env
-			s.Reload()
-			_, bad := s.read()
-			err = cmp.Or(err, bad)
-		}
-		failed = failed || s.ctx.Err() != nil || err != nil && !isResult(err)
-		if err != nil && i < len(goals)-1 {
-			err = rig.ExitError(s.status(err)) // reported now, before the next goal's output
-		}
-		if first == nil || isResult(first) && !isResult(err) {
-			first = cmp.Or(err, first)
-		}
 	}
-	return cmp.Or(first, s.ctx.Err())
+	p.closeScreen = terminal.Open(strings.Join(title, " "), verbatim)
+	p.out.redirect(os.Stdout, os.Stderr) // Open has replaced both
 }
 
-func isResult(err error) bool {
-	return errors.Is(err, rig.ExitError(exit.Invalid)) || errors.Is(err, rig.ExitError(exit.Missed))
-}
-
-func (s *session) do(g goal) error {
-	s.options = s.options.For(g.command)
-	os.Setenv(hint.CommandEnv, g.command)
-	if g.cleansUp() {
-		s.shieldOutput()
+// execTool replaces this process with a tool. It stays in the working directory, from which the
+// tool's arguments count.
+func (p *program) execTool(ctx context.Context, tool string, args []string) error {
+	if err := p.workspace.Build(ctx, p.out.Streams, tool); err != nil {
+		return err
 	}
-	s.fetchStranded(g)
-	if g.product != nil {
-		return s.doProduct(g)
+	path := p.workspace.Bin(tool)
+	return syscall.Exec(path, append([]string{path}, args...), os.Environ())
+}
+
+// printHome prints the checkout or installation. Makefiles call it to find common.mk, so it must
+// not open a product.
+func (p *program) printHome(args []string) error {
+	if len(args) > 0 {
+		return exit.Usagef("home prints the folder of raftrig's files, and takes no arguments")
 	}
-	if run, ok := rootCommands[g.command]; ok {
-		if err := s.options.CheckBooleans(); err != nil {
-			return rig.UsageError{Err: err}
-		}
-		return run(s)
+	if p.workspace.Home == "" {
+		return errors.New("this copy of raftrig is outside its checkout or installation: use a symbolic link instead")
 	}
-	if s.Installed() {
-		return exit.Usagef("%s requires a checkout of raftrig", g.command)
-	}
-	return s.Make(s.ctx, s.Streams, append(s.passed(), g.command)...)
-}
-
-// status reports an error, unless a program has done so, and returns the exit status.
-func (s *session) status(err error) int {
-	switch {
-	case err == nil || errors.As(err, new(rig.ExitError)):
-	case errors.Is(err, context.Canceled), s.ctx.Err() != nil && errors.As(err, new(rig.UsageError)): // a check that was cut short
-		s.say("interrupted")
-		return exit.Interrupted
-	default:
-		s.complain(err)
-	}
-	return commands.Status(err)
-}
-
-// complain prints an error, with the places in which the options that it names are set.
-func (s *session) complain(err error) {
-	origins := terminal.Origins(s.options.Origins(option.EnvFile, option.Environment))
-	s.say("%s%s", err, origins.Remark(err.Error()))
-}
-
-func (s *session) say(format string, args ...any) {
-	fmt.Fprintln(record.Printable(s.Stderr), "raftrig:", secret.Message(fmt.Sprintf(format, args...)))
-}
-
-func (s *session) printf(format string, args ...any) { fmt.Fprintf(s.Stdout, format, args...) }
-
-// aside are the streams for a program after which the command goes on. Its result is not the command's.
-func (s *session) aside() rig.Streams {
-	streams := s.Streams
-	streams.Last, streams.Result = false, nil
-	return streams
-}
-
-// tee also copies the standard output to w.
-func (s *session) tee(w io.Writer) rig.Streams {
-	streams := s.aside()
-	streams.Stdout = io.MultiWriter(streams.Stdout, w)
-	return streams
+	p.out.printf("%s\n", p.workspace.Home)
+	return nil
 }

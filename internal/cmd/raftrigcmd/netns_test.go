@@ -39,11 +39,11 @@ func TestConditionsKeepTheNetworkOfANetnsFleet(t *testing.T) {
 		"RTT=0 SYNC_LATENCY=1ms":           "RTT=0s SYNC_LATENCY=1ms",
 	} {
 		for _, command := range []string{"choose", "faults"} {
-			s := session{ctx: t.Context(), Workspace: rig.Workspace{Root: root}, options: option.Set{}.With(strings.Fields(line)...)}
-			if _, err := s.read(); err != nil {
+			p, checked := quietProgram(rig.Workspace{Root: root}), checkedOptions{options: option.Set{}.With(strings.Fields(line)...)}
+			if err := checked.read(p.workspace); err != nil {
 				t.Fatal(err)
 			}
-			if c, err := s.conditions([]goal{{command: command}}); err != nil || fmt.Sprint(c) != want {
+			if c, err := p.resolveConditions(t.Context(), []goal{{command: command}}, &checked); err != nil || fmt.Sprint(c) != want {
 				t.Errorf("%s %s: %v, %v; want %s", command, line, c, err, want)
 			}
 		}
@@ -53,8 +53,8 @@ func TestConditionsKeepTheNetworkOfANetnsFleet(t *testing.T) {
 // The command line runs again in its private fleet, and must not ask for another one there.
 func TestPrivateFleetGetsNoDefaultConditions(t *testing.T) {
 	options := option.Set{}.Add(option.EnvFile, option.Var{Name: "EMULATE", Value: "1"}).Add(option.PrivateFleet, option.Var{Name: "TOPOLOGY", Value: "netns"})
-	s := session{ctx: t.Context(), Workspace: rig.Workspace{Root: t.TempDir()}, options: options}
-	if c, err := s.conditions([]goal{{command: "compare"}}); c != nil || err != nil {
+	p := quietProgram(rig.Workspace{Root: t.TempDir()})
+	if c, err := p.resolveConditions(t.Context(), []goal{{command: "compare"}}, &checkedOptions{options: options}); c != nil || err != nil {
 		t.Error(c, err)
 	}
 }

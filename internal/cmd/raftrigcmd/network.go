@@ -1,6 +1,7 @@
 package raftrigcmd
 
 import (
+	"context"
 	"time"
 
 	"raftrig/internal/fleet/control"
@@ -9,44 +10,51 @@ import (
 	"raftrig/rig"
 )
 
+// fleetCommands create, measure and remove the hosts and their network, whatever product runs there.
+type fleetCommands struct {
+	workspace rig.Workspace
+	options   option.Set
+	out       console
+}
+
 // onFleet makes a request about the network. bin/fleet is built
 // first, because it is the hosts' agent and the router between namespaces.
-func (s *session) onFleet(streams rig.Streams, nodes control.Selection, request func(control.Controller) error) error {
-	if err := s.Build(s.ctx, s.Streams, "fleet"); err != nil {
+func (f fleetCommands) onFleet(ctx context.Context, streams rig.Streams, nodes control.Selection, request func(control.Controller) error) error {
+	if err := f.workspace.Build(ctx, f.out.Streams, "fleet"); err != nil {
 		return err
 	}
-	return s.OnFleet(s.ctx, streams, s.passed(), nodes, request)
+	return f.workspace.OnFleet(ctx, streams, passedOn(f.options), nodes, request)
 }
 
-func (s *session) nodeRTT() error {
-	return s.onFleet(s.ToResult(), "", func(hosts control.Controller) error { return hosts.MeasureRTT(s.ctx, s.Result != nil) })
+func (f fleetCommands) nodeRTT(ctx context.Context) error {
+	return f.onFleet(ctx, f.out.ToResult(), "", func(hosts control.Controller) error { return hosts.MeasureRTT(ctx, f.out.Result != nil) })
 }
 
-func (s *session) partition() error {
-	nodes := control.Selection(s.options.Text(option.NODE))
-	return s.onFleet(s.Streams, nodes, func(hosts control.Controller) error { return hosts.Partition(s.ctx) })
+func (f fleetCommands) partition(ctx context.Context) error {
+	nodes := control.Selection(f.options.Text(option.NODE))
+	return f.onFleet(ctx, f.out.Streams, nodes, func(hosts control.Controller) error { return hosts.Partition(ctx) })
 }
 
-func (s *session) heal() error {
-	nodes := control.Selection(s.options.Text(option.NODE))
-	return s.onFleet(s.Streams, nodes, func(hosts control.Controller) error { return hosts.Heal(s.ctx) })
+func (f fleetCommands) heal(ctx context.Context) error {
+	nodes := control.Selection(f.options.Text(option.NODE))
+	return f.onFleet(ctx, f.out.Streams, nodes, func(hosts control.Controller) error { return hosts.Heal(ctx) })
 }
 
-func (s *session) netnsUp() error {
-	return s.onFleet(s.Streams, "", func(hosts control.Controller) error {
-		request := control.NetnsRequest{Name: s.options.Text(option.NETNS)}
-		if text := s.options.Text(option.RTT); text != "" {
+func (f fleetCommands) netnsUp(ctx context.Context) error {
+	return f.onFleet(ctx, f.out.Streams, "", func(hosts control.Controller) error {
+		request := control.NetnsRequest{Name: f.options.Text(option.NETNS)}
+		if text := f.options.Text(option.RTT); text != "" {
 			rtt, err := time.ParseDuration(text)
 			if err != nil {
 				return exit.Usagef("RTT=%s: expected one round-trip time with its unit, such as 390us", text)
 			}
 			request.RTT = &rtt
 		}
-		return hosts.NetnsUp(s.ctx, request)
+		return hosts.NetnsUp(ctx, request)
 	})
 }
 
-func (s *session) netnsDown() error {
-	request := control.NetnsRequest{Name: s.options.Text(option.NETNS)}
-	return s.onFleet(s.Streams, "", func(hosts control.Controller) error { return hosts.NetnsDown(s.ctx, request) })
+func (f fleetCommands) netnsDown(ctx context.Context) error {
+	request := control.NetnsRequest{Name: f.options.Text(option.NETNS)}
+	return f.onFleet(ctx, f.out.Streams, "", func(hosts control.Controller) error { return hosts.NetnsDown(ctx, request) })
 }

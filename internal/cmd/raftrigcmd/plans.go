@@ -19,65 +19,62 @@ import (
 	"raftrig/rig"
 )
 
-// Product opens one whose plans run in this process.
-func (s *session) Product(name string, options ...string) (*rig.Product, error) {
-	p, err := s.Workspace.Product(name, options...)
-	if err == nil {
-		p.Planner = s.plan
-	}
-	return p, err
+// planner carries out the commands that make several runs, such as sweep and compare.
+type planner struct {
+	workspace rig.Workspace
+	messages  *messages
 }
 
-// plan carries out a command that makes several runs, and reports its error.
-func (s *session) plan(ctx context.Context, p rig.Plan) error {
-	err := s.inRoot(func() error {
+// run prints the error of a plan, and returns only its status.
+func (r planner) run(ctx context.Context, p rig.Plan) error {
+	err := inRoot(r.workspace.Root, func() error {
 		if p.Options.Command() == "timeline" {
 			return timeline(p)
 		}
-		return commands.Run(ctx, s.command(p), p.Streams.ToResult().Stdout)
+		return commands.Run(ctx, r.command(p), p.Streams.ToResult().Stdout)
 	})
 	if err != nil {
-		s.complain(err)
+		r.messages.printError(err)
 		return rig.ExitError(commands.Status(err))
 	}
 	return nil
 }
 
-// compare carries out a comparison of products.
-func (s *session) compare(command string) error {
-	if err := s.Link(); err != nil {
+// compare carries out a comparison of products: the command that the options are for.
+func (r planner) compare(ctx context.Context, options option.Set, streams rig.Streams) error {
+	if err := r.workspace.Link(); err != nil {
 		return err
 	}
-	return s.plan(s.ctx, rig.Plan{Options: s.options.For(command), Streams: s.Streams})
+	return r.run(ctx, rig.Plan{Options: options, Streams: streams})
 }
 
-func (s *session) command(p rig.Plan) *study.Command {
+func (r planner) command(p rig.Plan) *study.Command {
 	return &study.Command{
-		Options: p.Options, Workspace: s.Workspace, Product: p.Product, Knobs: p.Knobs,
+		Options: p.Options, Workspace: r.workspace, Product: p.Product, Knobs: p.Knobs,
 		Progress: record.Printable(cmp.Or(p.Streams.Stderr, io.Discard)), Again: p.Streams.Again, Executor: study.OnFleet,
 	}
 }
 
 // dryRun returns the usage error that a plan would end with, as far as that is known without a build
 // or a cluster, and its estimated time, or 0.
-func (s *session) dryRun(p rig.Plan) (time.Duration, error) {
+func (r planner) dryRun(ctx context.Context, p rig.Plan) (time.Duration, error) {
 	p.Streams = rig.Streams{}
-	c := s.command(p)
+	c := r.command(p)
 	c.Check = true
-	if err := commands.Run(s.ctx, c, io.Discard); errors.As(err, new(rig.UsageError)) { // the command itself reports any other
+	if err := commands.Run(ctx, c, io.Discard); errors.As(err, new(rig.UsageError)) { // the command itself reports any other
 		return 0, err
 	}
 	return c.Estimate, nil
 }
 
 // inRoot calls f in the root, from which the paths in options and results count.
-func (s *session) inRoot(f func() error) error {
+func inRoot(root string, f func() error) error {
 	here, err := os.Getwd()
 	if err != nil {
 		return err
 	}
 	enter := func(dir string) error { return errors.Join(os.Chdir(dir), os.Setenv("PWD", dir)) }
-	if err := errors.Join(os.Setenv(option.WorkdirEnv, option.Workdir()), enter(s.Root)); err != nil {
+	if err := errors.Join(os.Setenv(option.WorkdirEnv, option.Workdir()), enter(root)); err != nil {
 		return err
 	}
 	return cmp.Or(f(), enter(here))

@@ -1,6 +1,7 @@
 package raftrigcmd
 
 import (
+	"context"
 	"slices"
 
 	"raftrig/internal/fleet"
@@ -10,14 +11,23 @@ import (
 	"raftrig/rig"
 )
 
-// precheck refuses a command line before it builds or starts anything in vain. With emulated,
+// precheck refuses goals before anything is built or started in vain.
+type precheck struct {
+	workspace rig.Workspace
+	plans     planner
+	options   option.Set
+	streams   rig.Streams // for the build of a client that checks its own flags
+	byMake    bool
+}
+
+// line checks the goals of a command line. With emulated,
 // the line runs again on other hosts, and is checked against those there.
-func (s *session) precheck(goals []goal, emulated bool) error {
-	if err := s.precheckSizes(goals); err != nil {
+func (c precheck) line(ctx context.Context, goals []goal, emulated bool) error {
+	if err := c.sizes(goals); err != nil {
 		return err
 	}
 	if !emulated {
-		if err := s.precheckHosts(goals); err != nil {
+		if err := c.hosts(goals); err != nil {
 			return err
 		}
 	}
@@ -28,12 +38,12 @@ func (s *session) precheck(goals []goal, emulated bool) error {
 	for i, g := range goals {
 		var err error
 		if i > 0 || emulated {
-			err = s.precheckCommand(g)
+			err = c.command(ctx, g)
 		}
 		if err == nil && loads(i, g) && g.product != nil {
-			err = g.product.Precheck(s.ctx, g.command)
+			err = g.product.Precheck(ctx, g.command)
 		} else if err == nil && loads(i, g) {
-			err = rig.PrecheckLoad(s.options.For(g.command))
+			err = rig.PrecheckLoad(c.options.For(g.command))
 		}
 		if err != nil {
 			return err
@@ -45,7 +55,7 @@ func (s *session) precheck(goals []goal, emulated bool) error {
 			break
 		}
 		if loads(i, g) {
-			if err := g.product.PrecheckClient(s.ctx, s.aside(), g.command, s.byMake); err != nil {
+			if err := g.product.PrecheckClient(ctx, c.streams, g.command, c.byMake); err != nil {
 				return err
 			}
 		}
@@ -53,19 +63,30 @@ func (s *session) precheck(goals []goal, emulated bool) error {
 	return nil
 }
 
-// precheckSizes refuses the counts that fleet would, for the commands that would take fleet's
+// temporaryClient refuses a wrong load before a cluster is started for it.
+func (c precheck) temporaryClient(ctx context.Context, g goal) error {
+	if err := c.command(ctx, g); err != nil {
+		return err
+	}
+	if err := g.product.Precheck(ctx, g.command); err != nil {
+		return err
+	}
+	return g.product.PrecheckClient(ctx, c.streams, g.command, true)
+}
+
+// sizes refuses the counts that fleet would, for the commands that would take fleet's
 // refusal for a failure of the product. Otherwise fleet reports them.
-func (s *session) precheckSizes(goals []goal) error {
+func (c precheck) sizes(goals []goal) error {
 	for _, size := range []struct {
 		key   option.Key
 		parse func(string) (int, error)
 	}{{option.CLUSTER, inventory.ParseSize}, {option.NON_VOTERS, inventory.ParseNonVoters}, {option.SPARES, inventory.ParseSpares}, {option.CLIENTS, inventory.ParseClients}} {
-		o, given := size.key.Row(), s.options.Given(size.key)
+		o, given := size.key.Row(), c.options.Given(size.key)
 		reads := func(g goal) bool { // another command may never reach fleet, and so ignore the environment
 			several := g.product == nil && slices.Contains(ownCluster, g.command)
 			return o.AppliesTo(g.command) && (given && several || option.ComparisonNamed(g.command) != nil)
 		}
-		v := s.options.Get(size.key)
+		v := c.options.Get(size.key)
 		if v.Err != nil || v.Value == "" || !slices.ContainsFunc(goals, reads) {
 			continue
 		}
@@ -76,27 +97,27 @@ func (s *session) precheckSizes(goals []goal) error {
 	return nil
 }
 
-// precheckCommand checks the options that are not about the load.
-func (s *session) precheckCommand(g goal) (err error) {
+// command checks the options that are not about the load.
+func (c precheck) command(ctx context.Context, g goal) (err error) {
 	var plan *rig.Plan
-	switch c := option.ComparisonNamed(g.command); {
-	case g.product == nil && c != nil && c.Several():
-		plan = &rig.Plan{Options: s.options.For(g.command)}
+	switch comparison := option.ComparisonNamed(g.command); {
+	case g.product == nil && comparison != nil && comparison.Several():
+		plan = &rig.Plan{Options: c.options.For(g.command)}
 	case g.product == nil:
-	case g.command == "signal" && s.options.Has(option.SIG):
-		if _, err := fleet.ParseSignal(s.options.Text(option.SIG)); err != nil {
+	case g.command == "signal" && c.options.Has(option.SIG):
+		if _, err := fleet.ParseSignal(c.options.Text(option.SIG)); err != nil {
 			return exit.Usagef("SIG: %v", err)
 		}
 	default:
-		if !s.byMake { // make knows more ways to a target
-			err = g.product.PrecheckCommand(s.ctx, g.command)
+		if !c.byMake { // make knows more ways to a target
+			err = g.product.PrecheckCommand(ctx, g.command)
 		}
 		if err == nil {
-			plan, err = g.product.Planned(s.ctx, g.command)
+			plan, err = g.product.Planned(ctx, g.command)
 		}
 	}
 	if err == nil && plan != nil {
-		_, err = s.dryRun(*plan)
+		_, err = c.plans.dryRun(ctx, *plan)
 	}
 	return err
 }

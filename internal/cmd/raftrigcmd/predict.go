@@ -2,6 +2,7 @@ package raftrigcmd
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,22 +19,30 @@ import (
 	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/option"
-	"raftrig/internal/render"
 	"raftrig/internal/results"
 	"raftrig/internal/system/exit"
+	"raftrig/internal/system/osfile"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
 	"raftrig/rig"
 )
 
-func (s *session) predict() error {
+// predictor estimates latency from stored records, without measuring.
+type predictor struct {
+	workspace rig.Workspace
+	products  productOpener
+	options   option.Set
+	out       console
+}
+
+func (p predictor) run(ctx context.Context) error {
 	var q predict.Question
-	format, err := s.options.Format()
-	if err = cmp.Or(err, s.predictConditions(&q), s.predictLoad(&q)); err != nil {
+	format, err := p.options.Format()
+	if err = cmp.Or(err, p.readConditions(&q), p.readLoad(&q)); err != nil {
 		return err
 	}
-	if names := s.options.Text(option.PRODUCTS); len(typed.List(names)) > 0 {
-		products, err := s.products()
+	if names := p.options.Text(option.PRODUCTS); len(typed.List(names)) > 0 {
+		products, err := p.products.selected(ctx, p.options)
 		if err != nil {
 			return err
 		}
@@ -42,14 +51,14 @@ func (s *session) predict() error {
 		}
 	}
 	var fits []*predict.Fit
-	if q.Source = s.options.Text(option.RECORDS); q.Source != "" {
-		fits, err = s.refit(q.Source)
+	if q.Source = p.options.Text(option.RECORDS); q.Source != "" {
+		fits, err = p.refit(q.Source)
 	} else {
 		q.Source = "raftrig's published records"
-		if fits, err = predict.Load(filepath.Join(s.Home, "figures", predict.File)); errors.Is(err, fs.ErrNotExist) {
+		if fits, err = predict.Load(filepath.Join(p.workspace.Home, "figures", predict.File)); errors.Is(err, fs.ErrNotExist) {
 			err = nil
 		}
-		fits = predict.Current(fits, s.versionInUse)
+		fits = predict.Current(fits, func(product string) string { return versionInUse(p.workspace.Root, p.options, product) })
 		if q.Products == nil {
 			q.Notes = append(q.Notes, predict.Unpublished(fits)...)
 		}
@@ -61,13 +70,13 @@ func (s *session) predict() error {
 	if err != nil {
 		return err
 	}
-	return render.Write(s.ToResult().Stdout, format, answer)
+	return p.out.writeResult(format, answer)
 }
 
-// predictConditions reads the conditions as compare does: those of the command line, or else the
+// readConditions reads the conditions as compare does: those of the command line, or else the
 // fleet's, or else the default.
-func (s *session) predictConditions(q *predict.Question) error {
-	given, implied := s.options.Without(option.DISK, option.JITTER, option.LOSS, option.BANDWIDTH), !givesDistance(s.options)
+func (p predictor) readConditions(q *predict.Question) error {
+	given, implied := p.options.Without(option.DISK, option.JITTER, option.LOSS, option.BANDWIDTH), !givesDistance(p.options)
 	if implied {
 		given = given.With(option.CONDITIONS.Is(given.OrDefault(option.CONDITIONS)))
 	}
@@ -91,26 +100,27 @@ func (s *session) predictConditions(q *predict.Question) error {
 		}
 	}
 	q.RTTMS, q.SyncMS, q.Zones, q.ClientAt = slices.Max(append(c.RTTUS, 0))/1e3, float64(c.Sync(1))/1e6, c.NodeZones, c.ClientAt
-	if implied && (s.remote() || s.onNetns()) {
-		err = s.fleetConditions(q, given.Has(option.SYNC_LATENCY))
+	kind := fleetKindOf(p.options)
+	if implied && !kind.loopback() {
+		err = p.fleetConditions(q, given.Has(option.SYNC_LATENCY))
 	}
-	q.Emulate = s.remote() && !q.OnFleet
+	q.Emulate = kind.remote && !q.OnFleet
 	return err
 }
 
 // fleetConditions replaces the default conditions with what has been measured on the fleet.
-func (s *session) fleetConditions(q *predict.Question, keepSync bool) error {
-	c := s.lastCluster()
-	if text := s.options.Text(option.NODE_RTT); text != "" && json.Unmarshal([]byte(text), &c.RTT) != nil {
+func (p predictor) fleetConditions(q *predict.Question, keepSync bool) error {
+	c := p.lastCluster()
+	if text := p.options.Text(option.NODE_RTT); text != "" && json.Unmarshal([]byte(text), &c.RTT) != nil {
 		return exit.Usagef("NODE_RTT: not what node-rtt wrote: run raftrig node-rtt again")
 	}
-	nodes, _ := strconv.Atoi(s.options.OrDefault(option.CLUSTER))
+	nodes, _ := strconv.Atoi(p.options.OrDefault(option.CLUSTER))
 	trips := []float64{0}
 	for node := 2; node <= min(nodes, inventory.MaxNodes); node++ {
 		trips = append(trips, c.RoundTripUS(1, node))
 	}
 	if slices.Contains(trips[1:], 0) {
-		q.Notes = append(q.Notes, "RTT is that of "+s.options.OrDefault(option.CONDITIONS)+", not the fleet's: run raftrig node-rtt to predict for the fleet.")
+		q.Notes = append(q.Notes, "RTT is that of "+p.options.OrDefault(option.CONDITIONS)+", not the fleet's: run raftrig node-rtt to predict for the fleet.")
 		return nil
 	}
 	slices.Sort(trips)
@@ -126,18 +136,18 @@ func (s *session) fleetConditions(q *predict.Question, keepSync bool) error {
 }
 
 // lastCluster describes the fleet as its latest synced run found it, or else its latest run.
-func (s *session) lastCluster() (c record.Cluster) {
+func (p predictor) lastCluster() (c record.Cluster) {
 	const searched = 100
-	files, _ := fs.Glob(os.DirFS(s.Root), "results/*/2*.json") // a record's name begins with its time
+	files, _ := fs.Glob(os.DirFS(p.workspace.Root), "results/*/2*.json") // a record's name begins with its time
 	slices.SortFunc(files, func(a, b string) int { return cmp.Compare(filepath.Base(b), filepath.Base(a)) })
 	elsewhere := func(n record.Node) bool {
 		host, _, _ := net.SplitHostPort(n.Addr)
 		key := fmt.Sprintf("NODE%d", n.ID)
-		return host != cmp.Or(s.options.ByName(key+"_PRIVATE"), s.options.ByName(key))
+		return host != cmp.Or(p.options.ByName(key+"_PRIVATE"), p.options.ByName(key))
 	}
 	for _, file := range files[:min(len(files), searched)] {
-		switch r, err := record.Read(filepath.Join(s.Root, file)); {
-		case err != nil || r.Emulation != nil || !strings.EqualFold(r.Cluster.Topology, s.options.OrDefault(option.TOPOLOGY)) || slices.ContainsFunc(r.Cluster.Nodes, elsewhere):
+		switch r, err := record.Read(filepath.Join(p.workspace.Root, file)); {
+		case err != nil || r.Emulation != nil || !strings.EqualFold(r.Cluster.Topology, p.options.OrDefault(option.TOPOLOGY)) || slices.ContainsFunc(r.Cluster.Nodes, elsewhere):
 		case r.Cluster.Disk() != nil:
 			return r.Cluster
 		case c.Nodes == nil:
@@ -147,29 +157,29 @@ func (s *session) lastCluster() (c record.Cluster) {
 	return c
 }
 
-// predictLoad reads RATE, or THREADS=1 for one closed-loop client.
-func (s *session) predictLoad(q *predict.Question) error {
-	if threads := s.options.Text(option.THREADS); threads != "" {
-		if threads != "1" || s.options.From(option.CommandLine).Has(option.RATE) {
+// readLoad reads RATE, or THREADS=1 for one closed-loop client.
+func (p predictor) readLoad(q *predict.Question) error {
+	if threads := p.options.Text(option.THREADS); threads != "" {
+		if threads != "1" || p.options.From(option.CommandLine).Has(option.RATE) {
 			return exit.Usagef("THREADS=%s: predict takes either THREADS=1, for one closed-loop client, or RATE", threads)
 		}
 		return nil
 	}
-	rate, err := typed.Rate(s.options.OrDefault(option.RATE))
+	rate, err := typed.Rate(p.options.OrDefault(option.RATE))
 	if err != nil {
-		return exit.Usagef("RATE=%s: %v", s.options.Text(option.RATE), err)
+		return exit.Usagef("RATE=%s: %v", p.options.Text(option.RATE), err)
 	}
 	q.Rate = float64(rate)
 	return nil
 }
 
 // refit fits the user's records: one path, or a list of paths.
-func (s *session) refit(records string) ([]*predict.Fit, error) {
-	paths := []string{s.path(records)}
+func (p predictor) refit(records string) ([]*predict.Fit, error) {
+	paths := []string{osfile.From(p.workspace.Root, records)}
 	if _, err := os.Stat(paths[0]); err != nil {
 		paths = nil
 		for _, path := range typed.List(records) {
-			paths = append(paths, s.path(path))
+			paths = append(paths, osfile.From(p.workspace.Root, path))
 		}
 	}
 	runs, err := predict.Read(paths...)
@@ -179,7 +189,7 @@ func (s *session) refit(records string) ([]*predict.Fit, error) {
 		return nil, fmt.Errorf("RECORDS: %w", err)
 	}
 	if n := len(runs.Unreadable); n > 0 {
-		s.say("warning: files that are not records are ignored: %d, such as: %v", n, runs.Unreadable[0])
+		p.out.say("warning: files that are not records are ignored: %d, such as: %v", n, runs.Unreadable[0])
 	}
 	return runs.Fit(), nil
 }

@@ -2,184 +2,130 @@ package raftrigcmd
 
 import (
 	"cmp"
-	"errors"
-	"iter"
+	"context"
 	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
 
-	"raftrig/internal/analysis/zone"
 	"raftrig/internal/cmd/recordcmd"
 	"raftrig/internal/option"
 	"raftrig/internal/render"
-	"raftrig/internal/report"
-	"raftrig/internal/study/pagedata"
 	"raftrig/internal/system/exit"
-	"raftrig/internal/system/owned"
 	"raftrig/internal/system/wait"
 	"raftrig/record"
 	"raftrig/rig"
 )
 
-// rootCommands implement option.RootCommands.
-var rootCommands map[string]func(*session) error
+// rootInputs are what the table of root commands builds each command from.
+type rootInputs struct {
+	workspace rig.Workspace
+	products  productOpener
+	plans     planner
+	options   option.Set // as that command reads them
+	out       console
+}
 
-func init() {
-	rootCommands = map[string]func(*session) error{
-		"demo":      (*session).demo,
-		"calm":      (*session).calm,
-		"figures":   (*session).figures,
-		"faults":    (*session).faults,
-		"power":     (*session).power,
-		"predict":   (*session).predict,
-		"recheck":   (*session).recheck,
-		"report":    (*session).report,
-		"submit":    (*session).submit,
-		"doctor":    (*session).doctor,
-		"build":     (*session).build,
-		"clean":     (*session).clean,
-		"version":   (*session).version,
-		"node-rtt":  (*session).nodeRTT,
-		"partition": (*session).partition,
-		"heal":      (*session).heal,
+type rootCommand func(context.Context, rootInputs) error
+
+// rootCommands implement option.RootCommands.
+var rootCommands = newRootCommands()
+
+func newRootCommands() map[string]rootCommand {
+	demos := func(in rootInputs) demo { return demo{in.workspace, in.products, in.options, in.out} }
+	campaigns := func(in rootInputs) faultCampaign {
+		return faultCampaign{in.workspace.Root, in.products, in.plans, in.options, in.out}
+	}
+	fleets := func(in rootInputs) fleetCommands { return fleetCommands{in.workspace, in.options, in.out} }
+	all := map[string]rootCommand{
+		"demo":      func(ctx context.Context, in rootInputs) error { return demos(in).run(ctx) },
+		"calm":      func(ctx context.Context, in rootInputs) error { return demos(in).calm(ctx) },
+		"faults":    func(ctx context.Context, in rootInputs) error { return campaigns(in).run(ctx) },
+		"node-rtt":  func(ctx context.Context, in rootInputs) error { return fleets(in).nodeRTT(ctx) },
+		"partition": func(ctx context.Context, in rootInputs) error { return fleets(in).partition(ctx) },
+		"heal":      func(ctx context.Context, in rootInputs) error { return fleets(in).heal(ctx) },
+		"figures": func(ctx context.Context, in rootInputs) error {
+			return measureFigures(ctx, in.workspace, in.plans, campaigns(in))
+		},
+		"power": func(ctx context.Context, in rootInputs) error {
+			return in.out.collectJSON(func(s rig.Streams) error { return onEachProduct(ctx, in, s, "power") })
+		},
+		"predict": func(ctx context.Context, in rootInputs) error {
+			return predictor{in.workspace, in.products, in.options, in.out}.run(ctx)
+		},
+		"recheck": func(ctx context.Context, in rootInputs) error {
+			return rechecker{in.workspace, in.products, in.options, in.out}.run(ctx)
+		},
+		"doctor": func(ctx context.Context, in rootInputs) error {
+			return doctor{in.workspace.Installed(), in.products, in.options, in.out}.run(ctx)
+		},
+		"report": func(ctx context.Context, in rootInputs) error {
+			return writeReport(ctx, in.workspace, in.options, in.out.Stdout, in.out.Stderr)
+		},
+		"clean": func(ctx context.Context, in rootInputs) error {
+			return clean(ctx, in.workspace, in.products, in.options, in.out)
+		},
+		"submit": func(ctx context.Context, in rootInputs) error {
+			return submit(ctx, in.workspace.Root, in.options, in.out)
+		},
+		"version": func(_ context.Context, in rootInputs) error { return printVersion(in.workspace, in.out) },
+		"build":   build,
+		"compare": compareAndReport,
 	}
 	for _, c := range option.Comparisons {
-		if c.Several() {
-			rootCommands[c.Name] = func(s *session) error { return s.compare(c.Name) }
+		if c.Several() && all[c.Name] == nil {
+			all[c.Name] = func(ctx context.Context, in rootInputs) error {
+				return in.plans.compare(ctx, in.options.For(c.Name), in.out.Streams)
+			}
 		}
 	}
-	rootCommands["compare"] = (*session).compareAndReport
 	for _, name := range []string{"plan", "deploy", "extend", "env", "destroy"} {
-		rootCommands[name] = func(s *session) error { return s.deploy(name) }
+		all[name] = func(ctx context.Context, in rootInputs) error { return fleets(in).deploy(ctx, name) }
 	}
+	return all
 }
 
-// each runs a command of every product.
-func (s *session) each(streams rig.Streams, command string) error {
-	products, err := s.products(s.passed(option.PRODUCTS)...)
+// onEachProduct runs a command of every selected product.
+func onEachProduct(ctx context.Context, in rootInputs, streams rig.Streams, command string) error {
+	products, err := in.products.configured(ctx, in.options)
 	if err != nil {
 		return err
 	}
-	return s.despiteFailures(slices.Values(products), func(p *rig.Product) error { return p.Do(s.ctx, streams, command) })
+	return despiteFailures(ctx, in.out.messages, slices.Values(products), func(p *rig.Product) error { return p.Do(ctx, streams, command) })
 }
 
-// despiteFailures calls do for each product until it is interrupted, and reports each error at once.
-// A failure, such as a violation, decides the exit status even if an earlier product was undecided.
-func (s *session) despiteFailures(products iter.Seq[*rig.Product], do func(*rig.Product) error) (worst error) {
-	for p := range products {
-		err := do(p)
-		if s.ctx.Err() != nil {
-			return s.ctx.Err()
-		}
-		status := s.status(err)
-		if status != exit.OK && (worst == nil || isResult(worst) || status == exit.Failure) {
-			worst = rig.ExitError(status)
-		}
-	}
-	return worst
-}
-
-func (s *session) build() error {
-	if err := s.Build(s.ctx, s.Streams, "raftrig", "fleet"); err != nil {
+func build(ctx context.Context, in rootInputs) error {
+	if err := in.workspace.Build(ctx, in.out.Streams, "raftrig", "fleet"); err != nil {
 		return err
 	}
-	return s.each(s.aside(), "buildable")
+	return onEachProduct(ctx, in, in.out.aside(), "buildable")
 }
-
-func (s *session) clean() error {
-	all, err := s.Products(s.ctx)
-	if err != nil {
-		return err
-	}
-	names, err := s.productNames()
-	if err != nil {
-		return err
-	}
-	if slices.Equal(names, all) {
-		names = append(names, "example")
-	}
-	for _, name := range names {
-		p, err := s.Product(name, s.passed(option.PRODUCTS)...)
-		if name == "example" && err != nil {
-			continue // not installed
-		}
-		if err == nil {
-			err = p.Do(s.ctx, s.aside(), "clean")
-		}
-		if err != nil {
-			return err
-		}
-	}
-	if s.Root != s.Home || s.Installed() { // bin/ and run/ are in the user's project
-		return nil
-	}
-	// A product that was not named may still run, and its data is not to be removed.
-	if others, _ := filepath.Glob(filepath.Join(s.Root, "run/*/cluster")); others != nil {
-		s.say("bin/ and run/ stay, because %s has not been cleaned: name it in PRODUCTS", filepath.Base(filepath.Dir(others[0])))
-		return nil
-	}
-	return errors.Join(owned.RemoveBuilds(s.ctx, s.Home, s.Bin("")), owned.RemoveRuns(filepath.Join(s.Root, "run")))
-}
-
-func (s *session) version() error {
-	version := record.Commit
-	if text, err := os.ReadFile(filepath.Join(s.Home, "VERSION")); err == nil && s.Installed() {
-		version = string(text[:max(0, len(text)-1)])
-	}
-	s.printf("raftrig %s %s %s/%s\n", version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
-	return s.writeResult(map[string]string{"version": version, "go": runtime.Version(), "os": runtime.GOOS, "arch": runtime.GOARCH})
-}
-
-const reportFile = "results/report.html"
 
 // compareAndReport also writes the report page, if there are results.
-func (s *session) compareAndReport() error {
-	err := s.compare("compare")
-	if err != nil && !isResult(err) {
+func compareAndReport(ctx context.Context, in rootInputs) error {
+	err := in.plans.compare(ctx, in.options, in.out.Streams)
+	if isFailure(err) {
 		return err
 	}
-	s.Stdout = s.Stderr // the standard output may be JSON
-	return cmp.Or(s.report(), err)
+	stderr := in.out.Stderr // the standard output may be JSON
+	return cmp.Or(writeReport(ctx, in.workspace, in.options, stderr, stderr), err)
 }
 
-func (s *session) report() error {
-	if err := s.options.For("report").CheckBooleans(); err != nil {
-		return rig.UsageError{Err: err}
+func printVersion(w rig.Workspace, out console) error {
+	version := record.Commit
+	if text, err := os.ReadFile(filepath.Join(w.Home, "VERSION")); err == nil && w.Installed() {
+		version = string(text[:max(0, len(text)-1)])
 	}
-	err := os.MkdirAll(filepath.Join(s.Root, "results"), 0o755)
-	if err != nil {
-		return err
-	}
-	files := report.Files{Page: reportFile, Site: s.options.Text(option.SITE)}
-	o := report.Options{Features: pagedata.Features{}, Private: s.options.On(option.PRIVATE), Published: s.shipped("figures"), Limits: zone.DefaultLimits()}
-	if folder := s.shipped("sweep/published"); folder != "" {
-		o.Reference = []string{folder}
-	}
-	return s.inRoot(func() error {
-		written, err := files.Write(s.ctx, []string{"results"}, o, s.Stderr)
-		return cmp.Or(err, render.Write(s.Stdout, "text", written))
-	})
+	out.printf("raftrig %s %s %s/%s\n", version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	return out.writeJSON(map[string]string{"version": version, "go": runtime.Version(), "os": runtime.GOOS, "arch": runtime.GOARCH})
 }
 
-// shipped returns the path of one of raftrig's folders, or "" if it is missing. It is relative if
-// it lies in the working directory.
-func (s *session) shipped(name string) string {
-	folder := filepath.Join(s.Home, name)
-	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
-		return ""
-	}
-	if below, err := filepath.Rel(s.Root, folder); err == nil && filepath.IsLocal(below) {
-		return below
-	}
-	return folder
-}
-
-func (s *session) submit() error {
-	file := s.options.Text(option.RECORD)
+func submit(ctx context.Context, root string, options option.Set, out console) error {
+	file := options.Text(option.RECORD)
 	if file == "" {
 		return exit.Usagef("submit requires a record: submit RECORD=FILE")
 	}
 	// Checking a history can take long.
-	return s.print(wait.For(s.ctx, 0, func() (render.Result, error) { return recordcmd.Submit(s.Root, file, s.Stderr) }))
+	result, err := wait.For(ctx, 0, func() (render.Result, error) { return recordcmd.Submit(root, file, out.Stderr) })
+	return out.writeAny(options, result, err)
 }

@@ -16,12 +16,12 @@ func TestFailureOutranksOtherProducts(t *testing.T) {
 		3: {{0, 3, 0}},
 	} {
 		for _, statuses := range all {
-			s, calls := &session{ctx: t.Context(), Streams: rig.Streams{Stderr: io.Discard}}, 0
-			err := s.despiteFailures(slices.Values(make([]*rig.Product, len(statuses))), func(*rig.Product) error {
+			m, calls := &messages{stderr: io.Discard}, 0
+			err := despiteFailures(t.Context(), m, slices.Values(make([]*rig.Product, len(statuses))), func(*rig.Product) error {
 				calls++
 				return rig.ExitError(statuses[calls-1])
 			})
-			if got := s.status(err); got != want || calls != len(statuses) {
+			if got := m.status(t.Context(), err); got != want || calls != len(statuses) {
 				t.Errorf("%v: status %d after %d products, want %d", statuses, got, calls, want)
 			}
 		}

@@ -14,24 +14,24 @@ import (
 )
 
 // selectedRelease returns the release of a product that a build would have, or "" if the user installs it.
-func (s *session) selectedRelease(product string) string {
+func selectedRelease(options option.Set, product string) string {
 	pinned := catalog.Find(product).DefaultVersion
 	if pinned == "" {
 		return ""
 	}
-	selected, _ := option.Release(product, s.options.Text(option.SERVER_VERSION)) // a build reports a bad value
-	return cmp.Or(strings.TrimPrefix(s.options.ByName(strings.ToUpper(product)+"_VERSION"), "v"), selected, pinned)
+	selected, _ := option.Release(product, options.Text(option.SERVER_VERSION)) // a build reports a bad value
+	return cmp.Or(strings.TrimPrefix(options.ByName(strings.ToUpper(product)+"_VERSION"), "v"), selected, pinned)
 }
 
 // versionInUse is selectedRelease, or else what the product reported in its latest run. It is "" without either.
-func (s *session) versionInUse(product string) string {
-	if release := s.selectedRelease(product); release != "" {
+func versionInUse(root string, options option.Set, product string) string {
+	if release := selectedRelease(options, product); release != "" {
 		return release
 	}
 	const searched = 20
-	files, _ := fs.Glob(os.DirFS(s.Root), "results/"+product+"/2*.json") // a record's name begins with its time
+	files, _ := fs.Glob(os.DirFS(root), "results/"+product+"/2*.json") // a record's name begins with its time
 	for _, file := range slices.Backward(files[max(0, len(files)-searched):]) {
-		r, err := record.Read(filepath.Join(s.Root, file))
+		r, err := record.Read(filepath.Join(root, file))
 		if err == nil && !r.Cluster.Existing() && r.Cluster.Versions[product] != "" {
 			return r.Cluster.Versions[product]
 		}

@@ -39,18 +39,27 @@ func votersByZones(options option.Set) (int, error) {
 	return voters, nil
 }
 
-// precheckZones refuses a fault script that names a zone which the emulated or local nodes lack.
+// sizedByZones returns the options with that CLUSTER.
+func sizedByZones(options option.Set) (option.Set, error) {
+	voters, err := votersByZones(options)
+	if voters == 0 {
+		return options, err
+	}
+	return options.Without(option.CLUSTER).With(option.CLUSTER.Is(voters)), nil
+}
+
+// checkZones refuses a fault script that names a zone which the emulated or local nodes lack.
 // The client checks those of a fleet.
-func (s *session) precheckZones(goals []goal, c *record.Conditions) error {
+func (r conditionResolver) checkZones(goals []goal, c *record.Conditions) error {
 	scripted := slices.ContainsFunc(goals, func(g goal) bool { return option.FAULTS.Row().AppliesTo(g.command) })
-	if !scripted || c == nil && (s.remote() || s.onNetns()) {
+	if !scripted || c == nil && !r.fleet.loopback() {
 		return nil
 	}
 	var zones []string
 	if c != nil {
 		zones = c.NodeZones
 	}
-	if _, err := s.Script(s.options).InZones(zones); err != nil {
+	if _, err := r.workspace.Script(r.options).InZones(zones); err != nil {
 		return exit.Usagef("FAULTS: %v", err)
 	}
 	return nil
