@@ -20,7 +20,7 @@ const (
 	Open
 )
 
-func (m Mode) String() string { return [...]string{"closed", "open"}[m] }
+func (m Mode) String() string { return [...]string{record.ClosedLoop, record.OpenLoop}[m] }
 
 // Arrival is how the instants of open mode lie in time.
 type Arrival uint8
@@ -142,6 +142,31 @@ type Config struct {
 	Seed uint64
 	// Endings has an open run keep how each request ended (Result.Endings).
 	Endings bool
+}
+
+// knobs returns the configuration as a record has it, without what does not apply to the run.
+func (c Config) knobs() record.Knobs {
+	k := record.Knobs{
+		Mode: c.Mode.String(), WarmupS: c.Warmup.Seconds(), MeasureS: c.Measure.Seconds(),
+		DrainTimeoutS: c.DrainTimeout.Seconds(), Pace: c.Pace.String(), Size: c.Size, SizeMix: c.Sizes.String(),
+		Lanes: c.Lanes, Clients: c.Clients, Conns: c.Conns, Keys: c.Keys, KeyDist: c.KeyDist.String(), Reads: c.Reads, Seed: c.Seed,
+		History: c.History.String(), Workload: c.Workload,
+	}
+	if c.Mode == Open {
+		k.Rate, k.RampTo, k.Burst, k.Arrival, k.MaxInflight = c.Rate, c.change().RampTo, c.Burst, c.Arrival.String(), c.MaxInflight
+	} else {
+		k.Threads = c.Threads
+	}
+	if c.StrictReads { // the probe reads even if the lanes do not
+		k.Consistency, k.CheckReads = c.Consistency.String(), Linearizable.String()
+	}
+	if c.Reads > 0 {
+		k.Consistency = c.Consistency.String()
+		if c.ReadFrom != FromLeader {
+			k.ReadFrom = c.ReadFrom.String()
+		}
+	}
+	return k
 }
 
 // A UsageError is a setting that cannot be run; programs exit with 2.

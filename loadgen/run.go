@@ -464,14 +464,9 @@ func (r *Rig) sofar() *Result {
 	res := &Result{Histograms: r.coll.total, waits: t.waits}
 	run := &res.Run
 	*run = record.Run{
-		Schema:  record.Schema,
-		Started: r.started,
-		Knobs: record.Knobs{
-			Mode: c.Mode.String(), WarmupS: c.Warmup.Seconds(), MeasureS: c.Measure.Seconds(),
-			DrainTimeoutS: c.DrainTimeout.Seconds(), Pace: c.Pace.String(), Size: c.Size, SizeMix: c.Sizes.String(),
-			Lanes: c.Lanes, Clients: c.Clients, Conns: c.Conns, Keys: c.Keys, KeyDist: c.KeyDist.String(), Reads: c.Reads, Seed: c.Seed,
-			History: c.History.String(), Workload: c.Workload,
-		},
+		Schema:    record.Schema,
+		Started:   r.started,
+		Knobs:     c.knobs(),
 		MeasuredS: float64(measured) / 1e9,
 		Warmup:    t.windows[warmup], Measured: t.windows[measure],
 		BacklogAtStart: t.backlog, CarriedOver: t.carriedOver,
@@ -487,19 +482,10 @@ func (r *Rig) sofar() *Result {
 		},
 	}
 	if c.Mode == Open {
-		run.Knobs.Rate, run.Knobs.Burst, run.Knobs.Arrival = c.Rate, c.Burst, c.Arrival.String()
-		run.Knobs.MaxInflight, run.Knobs.RampTo, run.Spikes = c.MaxInflight, c.change().RampTo, c.spikes()
-	} else {
-		run.Knobs.Threads = c.Threads
+		run.Spikes = c.spikes()
 	}
-	if c.StrictReads { // the probe reads even if the lanes do not
-		run.Knobs.Consistency, run.Knobs.CheckReads = c.Consistency.String(), Linearizable.String()
-	}
-	if c.Reads > 0 {
-		run.Knobs.Consistency = c.Consistency.String()
-		if c.ReadFrom != FromLeader {
-			run.Knobs.ReadFrom, run.Readers = c.ReadFrom.String(), c.readers(t.served)
-		}
+	if c.Reads > 0 && c.ReadFrom != FromLeader {
+		run.Readers = c.readers(t.served)
 	}
 	if fault := r.halt.fault.Load(); fault != nil {
 		run.Rig.Fault, run.Rig.Misconfigured = (*fault).Error(), errors.As(*fault, new(*UsageError))

@@ -74,7 +74,7 @@ func BenchLine(r *Run) string {
 	k := r.Knobs
 	product := benchName(r.Product)
 	name := "Benchmark" + strings.ToUpper(product[:1]) + product[1:]
-	if k.Mode == "closed" {
+	if k.Mode == ClosedLoop {
 		name += fmt.Sprintf("/mode=closed/threads=%d", k.Threads)
 	} else {
 		name += fmt.Sprintf("/mode=open/rate=%d/burst=%d", k.Rate, k.Burst)

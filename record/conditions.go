@@ -370,7 +370,7 @@ func (r *Run) CPULimited() (limited, known bool) {
 		known = known || h.Cores > 0
 		limited = limited || h.Cores > 0 && h.Idle < saturatedIdle
 	}
-	if n := r.Cluster.Node(r.costliest()); n != nil && n.Cost != nil && r.Knobs.Mode == "closed" && r.MeasuredS > 0 {
+	if n := r.Cluster.Node(r.costliest()); n != nil && n.Cost != nil && r.Knobs.Mode == ClosedLoop && r.MeasuredS > 0 {
 		limited = limited || known && fullCore(n.Cost.CPUS/r.CostSpanS(n.ID))
 	}
 	return limited || known && r.Emulation != nil && fullCore(r.Emulation.Cores), known

@@ -1,6 +1,7 @@
 package record
 
-// Knobs are the settings of the run, by the names of the Make variables. Each has a row in settings.go.
+// Knobs are the settings of the run, by the names of the Make variables. Each has a row in
+// variations below, or in settings.go.
 type Knobs struct {
 	Mode    string `json:"mode"`
 	Threads int    `json:"threads,omitempty"`
@@ -48,4 +49,29 @@ type Knobs struct {
 	Conns   int               `json:"conns,omitempty"`
 	Seed    uint64            `json:"seed"`
 	Product map[string]string `json:"product,omitempty"`
+}
+
+// The values of Knobs.Mode.
+const (
+	OpenLoop   = "open"
+	ClosedLoop = "closed"
+)
+
+// variations are the settings that a plain run lacks, and for which they read as zero. Their keys belong
+// to the group client or server, so a row here adds no CSV column and changes no stored identity.
+// Outputs label a run with [Run.Variations], and the scope keeps it apart from runs with other values.
+var variations = []setting{
+	{option: "APPLY", key: applyName, scope: SplitsTables | OfServers, given: func(r *Run) any {
+		return when(r.Cluster.Apply() > 0, ApplyText(r.Cluster.Apply()))
+	}},
+}
+
+// Variations returns, as NAME=value, the options that set the run apart from a plain one, such as APPLY.
+func (r *Run) Variations() (options []string) {
+	for _, s := range variations {
+		if value := s.optionValue(r); value != "" {
+			options = append(options, s.option+"="+value)
+		}
+	}
+	return options
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 )
 
@@ -22,6 +23,8 @@ const (
 
 	OfSubject // it is the same in all of a plan's runs of one product
 	OfServers // it is fixed when the servers start
+	// Variation marks a setting that plain runs lack. Every output names it, and no model or published figure covers it.
+	Variation
 )
 
 // setting is one thing that a run depends on.
@@ -36,8 +39,27 @@ type setting struct {
 	given func(*Run) any
 }
 
-// settings are in the order of Columns, which released files depend on.
-var settings = []setting{
+// optionValue returns the value of the option that asks for the setting of a run, or "".
+func (s setting) optionValue(r *Run) string {
+	if s.given != nil {
+		return settingText(s.given(r))
+	}
+	return settingText(s.read(r))
+}
+
+// settings are all of them.
+var settings = func() []setting {
+	all := slices.Clone(established)
+	for _, s := range variations {
+		s.scope |= Variation
+		all = append(all, s)
+	}
+	return all
+}()
+
+// established are the settings that outputs describe in words of their own. They are in the order of
+// Columns, which released files depend on. A new setting is one of the variations.
+var established = []setting{
 	{"MODE", "", 0, func(r *Run) any { return r.Knobs.Mode }, nil},
 	{"THREADS", "", 0, func(r *Run) any { return r.Knobs.Threads }, nil},
 	{"RATE", "client.ramp", SplitsRows, func(r *Run) any { return when(r.Knobs.RampTo > 0, r.Knobs.RateText()) }, func(r *Run) any { return when(r.Knobs.Rate > 0, r.Knobs.RateText()) }},
@@ -96,7 +118,6 @@ var settings = []setting{
 	{key: "server", scope: SplitsRows | OfServers},
 	{option: "FRONTEND", key: frontendName, scope: SplitsRanks | OfServers},
 	{option: "PROFILE", key: profileName, scope: SplitsRanks | OfServers},
-	{"APPLY", applyName, SplitsTables | OfServers, nil, func(r *Run) any { return when(r.Cluster.Apply() > 0, ApplyText(r.Cluster.Apply())) }},
 	{option: "ELECTION_TIMEOUT", key: "server." + ElectionTimeout, scope: SplitsRows | OfServers},
 	{key: "build", scope: SplitsRepeats | OfServers},
 }
@@ -118,6 +139,14 @@ func ScopeOf(name string) Scope {
 	return cmp.Or(scopes[name], scopes[group])
 }
 
+// ScopeOfOption returns the roles of the setting that an option selects, or 0 if records lack it.
+func ScopeOfOption(name string) Scope {
+	if i := slices.IndexFunc(settings, func(s setting) bool { return s.option == name }); i >= 0 {
+		return settings[i].scope
+	}
+	return 0
+}
+
 // In returns the values whose settings have any of the roles.
 func (id Identity) In(scope Scope) Identity {
 	part := Identity{}
@@ -135,10 +164,8 @@ func (r *Run) Options() (options []string) {
 	id := r.Identity()
 	for _, s := range settings {
 		value := id[s.key]
-		if s.given != nil {
-			value = settingText(s.given(r))
-		} else if s.read != nil {
-			value = settingText(s.read(r))
+		if s.given != nil || s.read != nil {
+			value = s.optionValue(r)
 		}
 		// ELECTION_TIMEOUT would replace a stock server's own timers.
 		if s.option != "" && value != "" && (s.key != profileName || value != Custom) && (s.option != "ELECTION_TIMEOUT" || id.Profile() != Stock) {

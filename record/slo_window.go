@@ -8,7 +8,7 @@ func (r *Run) TooFewRequests(windowOption string) string {
 	slo, _ := ParseSLO(r.SLO.SLO) // the client has accepted it
 	k, offered := r.Knobs, r.Measured.Offered
 	rate, even := float64(offered)/r.MeasuredS, false
-	if k.Mode == "open" && k.RampTo == 0 && len(r.Spikes) == 0 {
+	if k.Mode == OpenLoop && k.RampTo == 0 && len(r.Spikes) == 0 {
 		rate, even = float64(k.Rate), k.Arrival != "poisson" && k.Burst <= 1
 	}
 	required := slo.RequestsOfAll(k.Reads)

@@ -60,7 +60,7 @@ func renameNew(temp, path string) error {
 // start in UTC, mode, and the rate or the number of threads.
 func FileName(r *Run) string {
 	mode, target := "open", r.Knobs.Rate
-	if r.Knobs.Mode == "closed" {
+	if r.Knobs.Mode == ClosedLoop {
 		mode, target = "closed", int64(r.Knobs.Threads)
 	}
 	return fmt.Sprintf("%s-%s-%d", r.Started.UTC().Format("20060102T150405"), mode, target)

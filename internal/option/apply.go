@@ -1,11 +1,11 @@
 package option
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"raftrig/internal/catalog"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
 )
@@ -19,16 +19,25 @@ var applyCost = Type{"duration", func(s string) (string, error) {
 	return record.ApplyText(d), nil
 }}
 
-// CheckApply refuses APPLY where it cannot have an effect.
-func CheckApply(s Set) error {
-	switch command := s.Command(); {
-	case s.Duration(APPLY, 0) == 0:
-	case s.Has(ENDPOINTS):
-		return errors.New("APPLY: an existing cluster has its own state machine: omit APPLY")
-	case slices.Contains(ofPublished, command):
-		return fmt.Errorf("APPLY: %s is about the published figures, which have no cost per write: omit APPLY, or use compare", command)
-	}
-	return nil
+// applyRequirement is that the servers do the work of APPLY with the selected front end.
+var applyRequirement = &Requirement{
+	Impossible: func(c catalog.Capabilities, _ string) bool { return c.ApplyFrontends == nil },
+	Unmet: func(c catalog.Capabilities, _ string, _ Set) string {
+		switch {
+		case slices.Contains(c.ApplyFrontends, c.Frontend):
+			return ""
+		case c.ApplyFrontends != nil:
+			return fmt.Sprintf("APPLY requires its %s front end: omit APPLY, or use FRONTEND=%[1]s", c.ApplyFrontends[0])
+		case c.BuiltIn:
+			return "it has its own state machine: omit APPLY, or see docs/apply.md for the products that take it"
+		}
+		return "its Makefile does not declare APPLY_FRONTENDS: omit APPLY, or see docs/apply.md"
+	},
+}
+
+var applyRefusals = []Refusal{
+	{Existing: true, Why: "an existing cluster has its own state machine: omit APPLY"},
+	{Commands: with(ofPublished, "reproduce"), Why: "COMMAND is about the published figures, which have no cost per write: omit APPLY, or use compare"},
 }
 
 // RateForApply lowers a default rate until APPLY takes at most a fifth of a node's time. Nodes that share
@@ -39,6 +48,3 @@ func RateForApply(s Set, usual int64) int64 {
 	}
 	return usual
 }
-
-// ofPublished are the commands that make or repeat the published figures.
-var ofPublished = []string{"reproduce", "figures", "predict", "recheck"}

@@ -21,3 +21,13 @@ func (s Set) Args(keys ...Key) (args []string) {
 	}
 	return args
 }
+
+// Expected returns the server options that a client gets too, so that it can refuse a cluster with other values.
+func Expected() (keys []Key) {
+	for o := range rows {
+		if o.Group == Server && o.Flag != "" {
+			keys = append(keys, Named(o.Name))
+		}
+	}
+	return keys
+}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"raftrig/internal/catalog"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/typed"
 	"raftrig/loadgen"
@@ -45,19 +46,39 @@ func GroupCounts(s Set) []int {
 // ComparesGroups reports whether compare measures how costs grow with the number of groups.
 func ComparesGroups(s Set) bool { return slices.Max(GroupCounts(s)) > 1 && !s.Has(RATES) }
 
-// CheckGroups refuses several counts for a command that takes one, and groups where they cannot apply.
-func CheckGroups(s Set) error {
-	switch counts, command := GroupCounts(s), s.Command(); {
-	case len(counts) > 1 && (command != "compare" || s.Has(RATES)):
+// checkGroupCounts refuses several counts for a command that takes one.
+func checkGroupCounts(s Set) error {
+	if len(GroupCounts(s)) > 1 && (s.Command() != "compare" || s.Has(RATES)) {
 		return fmt.Errorf("%s: only compare without RATES takes several counts: give one, without a thousands separator", s.Get(RAFT_GROUPS).Var)
-	case slices.Max(counts) == 1:
-	case s.Has(ENDPOINTS):
-		return errors.New("RAFT_GROUPS: an existing cluster is measured with one group: omit RAFT_GROUPS")
-	case slices.Contains(oneGroupOnly, command):
-		return fmt.Errorf("RAFT_GROUPS: %s measures one group: omit RAFT_GROUPS, or use compare or faults", command)
 	}
 	return nil
 }
 
-// oneGroupOnly are the commands that depend on a single leader, or change the members.
-var oneGroupOnly = []string{"operations", "reproduce", "figures", "predict", "recheck", "stall", "calibrate", "power", "transfer-leader"}
+// groupsRequirement is that a node can host the groups.
+var groupsRequirement = &Requirement{
+	Impossible: func(c catalog.Capabilities, value string) bool {
+		counts, _ := parseGroupCounts(value) // the option's type has checked it
+		return c.MaxGroups <= 1 && slices.Min(counts) > 1
+	},
+	Unmet: func(c catalog.Capabilities, value string, _ Set) string {
+		counts, _ := parseGroupCounts(value)
+		switch {
+		case c.MaxGroups <= 1 && c.BuiltIn:
+			return "it runs one Raft group per node: omit RAFT_GROUPS, or see docs/groups.md for the products that run more"
+		case c.MaxGroups <= 1:
+			return "its Makefile does not declare MAX_GROUPS: omit RAFT_GROUPS, or see docs/groups.md"
+		case slices.Max(counts) > c.MaxGroups:
+			return fmt.Sprintf("it runs at most %d Raft groups per node: lower RAFT_GROUPS", c.MaxGroups)
+		}
+		return ""
+	},
+}
+
+var groupsRefusals = []Refusal{
+	{Existing: true, Why: "an existing cluster is measured with one group: omit RAFT_GROUPS"},
+	{
+		// These depend on a single leader, or change the members.
+		Commands: with(ofPublished, "operations", "reproduce", "stall", "calibrate", "power", "transfer-leader"),
+		Why:      "COMMAND measures one group: omit RAFT_GROUPS, or use compare or faults",
+	},
+}

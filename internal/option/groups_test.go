@@ -29,7 +29,7 @@ func TestGroupsAreRefusedWhereTheyCannotApply(t *testing.T) {
 		"client RAFT_GROUPS=16 ENDPOINTS=host:123": "existing cluster",
 	} {
 		words := strings.Fields(line)
-		if got := fmt.Sprint(CheckGroups(Set{}.For(words[0]).With(words[1:]...))); !strings.Contains(got, want) {
+		if got := fmt.Sprint(Set{}.For(words[0]).With(words[1:]...).CheckRefusals()); !strings.Contains(got, want) {
 			t.Errorf("%s: %s; want %s", line, got, want)
 		}
 	}

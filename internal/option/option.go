@@ -9,6 +9,7 @@ import (
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/text/secret"
+	"raftrig/record"
 )
 
 // Option is a row of the table: one NAME=value setting.
@@ -34,6 +35,15 @@ type Option struct {
 	// Products are the built-in products that have it; nil means all. Any other product
 	// has it if its Makefile uses the name.
 	Products []string
+	// Requires is what a product must be capable of. If it is nil, every product that has the option is.
+	Requires *Requirement
+	// Refusals are the cases in which it cannot have an effect.
+	Refusals []Refusal
+	// ClientChecks means that only a product's client knows which values are valid.
+	ClientChecks bool
+	// Scope says which runs become incomparable if they differ in it. It comes from the option's setting
+	// in package record, which groups stored runs without this table.
+	Scope record.Scope
 	// Group is its section in the reference.
 	Group *Group
 	// variants are the declarations of an option that several products have, each with its own choices.
@@ -104,7 +114,7 @@ var Groups = sync.OnceValue(func() []*Group {
 	catalog.Check(declare(all, catalog.Products))
 	for _, g := range all {
 		for i := range g.Options {
-			g.Options[i].Group = g
+			g.Options[i].Group, g.Options[i].Scope = g, record.ScopeOfOption(g.Options[i].Name)
 		}
 	}
 	return all

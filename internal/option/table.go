@@ -15,6 +15,7 @@ var (
 	Server = &Group{Title: "Servers"}
 
 	APPLY = Server.duration(Option{Name: "APPLY", Type: applyCost, Default: "0", Commands: slices.Concat(starting, loading), Flag: "want-apply",
+		Requires: applyRequirement, Refusals: applyRefusals,
 		Help: "CPU time that every replica's state machine spends on each write, such as 50us; only for libraries with the common state machine. client refuses a cluster that has another cost"})
 	DURABLE = Server.text(Option{Name: "DURABLE", Type: choice("memory", "written", "synced"), Default: "memory", Commands: slices.Concat(starting, loading), Flag: "want-durable",
 		Help: "what a node does with an entry before it acknowledges it; memory, written (no fsync, survives a crash of all processes) or synced (fsync, survives a power failure). client refuses a cluster that has another durability"})
@@ -28,6 +29,7 @@ var (
 	PROFILE = Server.text(Option{Name: "PROFILE", Type: choice("stock", "tuned"), Default: "tuned", Commands: starting, Products: some,
 		Help: "set of server settings; stock is the product's own defaults, including its election timeout, and tuned has the changes that the product's README lists"})
 	RAFT_GROUPS = Server.text(Option{Name: "RAFT_GROUPS", Type: groupCounts, Default: "1", Commands: slices.Concat(starting, loading), Flag: "want-groups",
+		Requires: groupsRequirement, Refusals: groupsRefusals,
 		Help: "number of Raft groups, each on every node; a key belongs to the group of its remainder. compare takes several, such as 1,16,256,1024. client refuses a cluster that has another number"})
 	SNAPSHOT_EVERY = Server.number(Option{Name: "SNAPSHOT_EVERY", Commands: starting, Products: some,
 		Help: "number of log entries between snapshots, and of entries kept after compaction"})
@@ -49,7 +51,7 @@ var (
 		Help: "nodes to act on, such as 1,3"})
 	NODE = Control.text(Option{Name: "NODE", Commands: on("partition", "heal"), Flag: "nodes",
 		Help: "number of the node to isolate or reconnect"})
-	TO = Control.number(Option{Name: "TO", Commands: on("transfer-leader"),
+	TO = Control.number(Option{Name: "TO", Commands: on("transfer-leader"), ClientChecks: true,
 		Help: "number of the node that becomes the leader"})
 	RULES = Control.text(Option{Name: "RULES", Commands: on("conformance"),
 		Help: "conformance rules to test, with commas, such as commit-cost; by default all"})

@@ -13,7 +13,7 @@ var (
 
 	CLUSTER = Fleet.text(Option{Name: "CLUSTER", Default: "3", Commands: with(deploying, onFleet...), OwnWith: deploying,
 		Help: "number of voting nodes: 1, 3, 5 or 7; the cluster keeps it until stop"})
-	NON_VOTERS = Fleet.number(Option{Name: "NON_VOTERS", Default: "0", Commands: onFleet,
+	NON_VOTERS = Fleet.number(Option{Name: "NON_VOTERS", Default: "0", Commands: onFleet, Requires: nonVotersRequirement,
 		Help: "number of further nodes that replicate the log and never vote; the cluster keeps it until stop"})
 	SPARES = Fleet.number(Option{Name: "SPARES", Default: "0", Commands: with(deploying, onFleet...), OwnWith: deploying,
 		Help: "number of spare nodes for the add and replace steps of a fault script; the cluster keeps it until stop"})

@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/text/typed/typedflag"
@@ -23,7 +24,7 @@ var (
 	// change the question that choose answers.
 	RATE = Load.text(Option{Name: "RATE", PerRun: true, Commands: on("compare", "choose", "operations", "stall", "ab", "tune", "predict", "client", "diagnose", "faults", "power", "figures", "calibrate"), OwnWith: on("choose", "diagnose"),
 		Defaults: []Default{{"2k", on("compare", "predict")}, {"500", on("faults")}, {"50", on("diagnose")}}})
-	SIZE    = Load.text(Option{Name: "SIZE", Commands: with(loading, "java-client", "diagnose"), OwnWith: on("diagnose")})
+	SIZE    = Load.text(Option{Name: "SIZE", ClientChecks: true, Commands: with(loading, "java-client", "diagnose"), OwnWith: on("diagnose")})
 	FOREIGN = Load.boolean(Option{Name: "FOREIGN", Commands: with(loading, "status", "cleanup", "diagnose"), LineOnly: true})
 	THREADS = Load.number(Option{Name: "THREADS", PerRun: true, Commands: on("agree", "stall", "ab", "tune", "predict", "client", "power", "calibrate"), OwnWith: on("predict")})
 	SEED    = Load.text(Option{Name: "SEED", PerRun: true, Commands: on("sweep", "power", "ab", "tune", "client", "faults", "calibrate")})
@@ -36,33 +37,36 @@ var (
 	SLO     = Load.text(Option{Name: "SLO"})
 
 	ARRIVAL       = Load.text(Option{Name: "ARRIVAL", Defaults: []Default{{"poisson", on("compare")}}})
-	CHECK_READS   = Load.text(Option{Name: "CHECK_READS"})
-	CONSISTENCY   = Load.text(Option{Name: "CONSISTENCY"})
-	FAULTS        = Load.text(Option{Name: "FAULTS"})
+	CHECK_READS   = Load.text(Option{Name: "CHECK_READS", ClientChecks: true})
+	CONSISTENCY   = Load.text(Option{Name: "CONSISTENCY", ClientChecks: true})
+	FAULTS        = Load.text(Option{Name: "FAULTS", ClientChecks: true, Refusals: faultsRefusals})
 	HISTORY       = Load.text(Option{Name: "HISTORY"})
 	IDLE          = Load.text(Option{Name: "IDLE"})
-	KEY_DIST      = Load.text(Option{Name: "KEY_DIST"})
+	KEY_DIST      = Load.text(Option{Name: "KEY_DIST", ClientChecks: true})
 	PACE          = Load.text(Option{Name: "PACE"})
-	READ_FROM     = Load.text(Option{Name: "READ_FROM"})
-	READS         = Load.text(Option{Name: "READS"})
+	READ_FROM     = Load.text(Option{Name: "READ_FROM", ClientChecks: true, Requires: readFromRequirement})
+	READS         = Load.text(Option{Name: "READS", ClientChecks: true})
 	WARM_JIT      = Load.text(Option{Name: "WARM_JIT"})
 	ACTIVE_GROUPS = Load.number(Option{Name: "ACTIVE_GROUPS"})
 	BURST         = Load.number(Option{Name: "BURST"})
-	CONNS         = Load.number(Option{Name: "CONNS"})
-	KEYS          = Load.number(Option{Name: "KEYS"})
+	CONNS         = Load.number(Option{Name: "CONNS", ClientChecks: true})
+	KEYS          = Load.number(Option{Name: "KEYS", ClientChecks: true})
 	LANES         = Load.number(Option{Name: "LANES"})
-	LEADER        = Load.number(Option{Name: "LEADER"})
+	LEADER        = Load.number(Option{Name: "LEADER", ClientChecks: true})
 	MAX_INFLIGHT  = Load.number(Option{Name: "MAX_INFLIGHT"})
 	DEGRADED      = Load.boolean(Option{Name: "DEGRADED"})
-	PRELOAD       = Load.boolean(Option{Name: "PRELOAD"})
+	PRELOAD       = Load.boolean(Option{Name: "PRELOAD", ClientChecks: true})
 	DRAIN_TIMEOUT = Load.duration(Option{Name: "DRAIN_TIMEOUT"})
 
-	FLAGS = Load.text(Option{Name: "FLAGS", Type: Words, Commands: loading,
+	FLAGS = Load.text(Option{Name: "FLAGS", ClientChecks: true, Type: Words, Commands: loading,
 		Help: "further client flags, such as the verdict's limits: '-max-lag-p99 0.2'; split at spaces"})
 )
 
 // IsKnob reports whether the option is a flag of the products' clients.
-func IsKnob(name string) bool { return knobs.Flags().Lookup(knobs.Flag(name)) != nil }
+func IsKnob(name string) bool { return knobFlags().Lookup(knobs.Flag(name)) != nil }
+
+// knobFlags are never set.
+var knobFlags = sync.OnceValue(knobs.Flags)
 
 // withKnobs returns a row for each flag of the client, which also parses its values, and then the other rows.
 func withKnobs(rows []Option) (all []Option) {
@@ -79,14 +83,33 @@ func withKnobs(rows []Option) (all []Option) {
 			o.Default = f.DefValue
 		}
 		kind, help := flag.UnquoteUsage(f)
-		o.Help, o.Type = help, Type{knobType(kind), func(value string) (string, error) {
-			set := knobs.Flags()
-			set.SetOutput(io.Discard) // the client warns of ambiguous values
-			return value, typedflag.Set(set, f.Name, o.Name, value)
-		}}
+		o.Help, o.Type = help, Type{knobType(kind), func(value string) (string, error) { return value, readKnob(o.Name, value).err }}
 		all = append(all, o)
 	})
 	return append(all, rows...)
+}
+
+// knobValue is what the client makes of a knob's value.
+type knobValue struct {
+	isDefault bool
+	err       error
+}
+
+// knobValues caches a knobValue by Var. Reading one declares all of the client's flags, and a plan
+// reads its knobs many times for each run.
+var knobValues sync.Map
+
+func readKnob(name, value string) knobValue {
+	if known, ok := knobValues.Load(Var{name, value}); ok {
+		return known.(knobValue)
+	}
+	set := knobs.Flags()
+	set.SetOutput(io.Discard) // the client warns of ambiguous values
+	f := set.Lookup(knobs.Flag(name))
+	err := typedflag.Set(set, f.Name, name, value)
+	read := knobValue{f.DefValue != "" && f.Value.String() == f.DefValue, err} // a flag.Func shows no value
+	knobValues.Store(Var{name, value}, read)
+	return read
 }
 
 func knobType(placeholder string) string {

@@ -21,5 +21,5 @@ func InFlightNoise(r *record.Run) float64 {
 // the verdict's test, so its backlog counts too.
 func overloaded(r *record.Run) bool {
 	return slices.ContainsFunc(r.Verdict.Codes(), record.ByLoad) ||
-		r.Knobs.Mode == "open" && float64(r.CarriedOver) > max(InFlightNoise(r), 0.01*float64(r.Measured.Offered))
+		r.Knobs.Mode == record.OpenLoop && float64(r.CarriedOver) > max(InFlightNoise(r), 0.01*float64(r.Measured.Offered))
 }

@@ -90,7 +90,7 @@ func outageExceeds(r *record.Run, b record.Bound) bool {
 	if b.Of == record.OfWrites {
 		reads = 0
 	}
-	return r.Knobs.Mode == "open" && r.MeasuredS > 0 && slices.ContainsFunc(r.Faults, func(f record.Fault) bool {
+	return r.Knobs.Mode == record.OpenLoop && r.MeasuredS > 0 && slices.ContainsFunc(r.Faults, func(f record.Fault) bool {
 		late := (1-reads)*lateShare(f.OutageS) + reads*lateShare(*cmp.Or(f.ReadOutageS, &f.OutageS))
 		return late/float64(max(1, r.Knobs.Groups)) > errorBudget(b) // the outage is that of the worst group
 	})
@@ -172,7 +172,7 @@ func floorOf(r *record.Run, of string) time.Duration {
 // Lag under back-pressure is the servers' own.
 func clientDelayUS(r *record.Run, p record.Percentile) (us float64) {
 	i := slices.IndexFunc(r.Lag.Percentiles, func(lag record.Percentile) bool { return lag.Rank >= p.Rank })
-	if i >= 0 && r.Knobs.Mode == "open" && r.Rig.Backpressure == 0 && r.Rig.Waited == 0 && r.Measured.DroppedNoLeader == 0 {
+	if i >= 0 && r.Knobs.Mode == record.OpenLoop && r.Rig.Backpressure == 0 && r.Rig.Waited == 0 && r.Measured.DroppedNoLeader == 0 {
 		us = r.Lag.Percentiles[i].US
 	}
 	if p.AtMost {

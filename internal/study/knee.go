@@ -18,7 +18,7 @@ func (s *Subject) RecordOf(row ladder.Row) *record.Run {
 func (s *Subject) Points(limits zone.Limits) (points []zone.Point) {
 	byRate := map[int64][]ladder.Row{}
 	for _, r := range s.Results {
-		if r.Row.Mode == "open" {
+		if r.Row.Mode == record.OpenLoop {
 			byRate[r.Row.Offered] = append(byRate[r.Row.Offered], r.Row)
 		}
 	}

@@ -66,7 +66,7 @@ func loadLine(subjects []*Subject) string {
 	var options []string
 	for _, s := range subjects {
 		runs := Records(results.Where(s.Results, func(r Result) bool { return r.Run != nil }))
-		steady := results.Where(runs, func(r *record.Run) bool { return r.Knobs.Mode == "open" && r.Script == "" })
+		steady := results.Where(runs, func(r *record.Run) bool { return r.Knobs.Mode == record.OpenLoop && r.Script == "" })
 		if len(steady) > 0 {
 			runs = steady
 		}

@@ -119,7 +119,7 @@ func NoRateError(refuted bool) error {
 func (s *Subject) Refutes(rate int64) bool {
 	return slices.ContainsFunc(s.Results, func(r Result) bool {
 		switch {
-		case r.Row.Mode != "open" || r.Row.Offered != rate:
+		case r.Row.Mode != record.OpenLoop || r.Row.Offered != rate:
 			return false
 		case r.Row.SLO != "":
 			return r.Row.Evidence() == record.ProvenMiss

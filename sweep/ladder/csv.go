@@ -141,7 +141,7 @@ func (p *rowParser) row(fields []string) (Row, error) {
 		row.ServedP99US = us
 	}
 	row.SyncsPerWrite, row.ClientCPUUS = p.real("syncs_per_write"), p.real("client_cpu_us")
-	if row.Mode == "open" && p.text("offered") == "" {
+	if row.Mode == record.OpenLoop && p.text("offered") == "" {
 		p.err = cmp.Or(p.err, errors.New("offered is empty: expected the request rate of the open-loop run"))
 	}
 	if p.text("dropped") == "" {

@@ -146,7 +146,7 @@ func FromRun(run *record.Run) Row {
 	if !run.Started.IsZero() {
 		row.Started = run.Started.UTC().Format(startedLayout)
 	}
-	if k.Mode == "closed" {
+	if k.Mode == record.ClosedLoop {
 		row.Threads = k.Threads
 	} else {
 		row.Offered = k.Rate
@@ -191,9 +191,9 @@ func (r Row) checkLoad() error {
 	switch {
 	case r.Product == "":
 		return errors.New("product is empty")
-	case r.Mode != "open" && r.Mode != "closed":
+	case r.Mode != record.OpenLoop && r.Mode != record.ClosedLoop:
 		return fmt.Errorf("mode %q: expected open or closed", r.Mode)
-	case r.Mode == "open" && (r.Offered < 1 || r.Offered > record.MaxRate):
+	case r.Mode == record.OpenLoop && (r.Offered < 1 || r.Offered > record.MaxRate):
 		return fmt.Errorf("offered %d: expected a rate from 1 to %d", r.Offered, record.MaxRate)
 	}
 	return nil

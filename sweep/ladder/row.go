@@ -172,7 +172,7 @@ func Check(rows []Row) error {
 	first := map[load]int{}
 	for i, r := range rows {
 		key := load{false, r.Offered}
-		if r.Mode == "closed" {
+		if r.Mode == record.ClosedLoop {
 			key = load{true, int64(r.Threads)}
 		}
 		j, again := first[key]
@@ -196,7 +196,7 @@ func Check(rows []Row) error {
 
 // Load is what the run asked for: the rate in open mode, the threads in closed.
 func (r Row) Load() string {
-	if r.Mode == "closed" {
+	if r.Mode == record.ClosedLoop {
 		return fmt.Sprintf("closed %d", r.Threads)
 	}
 	return FormatRate(r.Offered)

@@ -8,7 +8,7 @@ import (
 
 // requests estimates how many requests the measured window had.
 func (r Row) requests() float64 {
-	if r.Mode == "open" {
+	if r.Mode == record.OpenLoop {
 		return float64(r.Offered) * r.MeasureS
 	}
 	return r.Achieved*r.MeasureS + float64(r.Failed+r.Unanswered)

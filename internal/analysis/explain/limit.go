@@ -22,7 +22,7 @@ type Limit struct {
 // limit has a cause even if the run looks healthy, so it is then unknown.
 func LimitOf(r *record.Run, path string, refuted ...string) *Limit {
 	l := &Limit{Rate: r.Knobs.Rate, Record: path}
-	if r.Knobs.Mode == "closed" {
+	if r.Knobs.Mode == record.ClosedLoop {
 		l.Rate, l.Threads = 0, r.Knobs.Threads
 	}
 	l.Causes = results.Where(Run(r).Causes, func(c record.Cause) bool { return c.Name != "none" && !slices.Contains(refuted, c.Name) })

@@ -29,7 +29,7 @@ var shortfalls = []string{"achieved", "overload", "dropped", "errors", "back-pre
 // A stall, an election or errors without a queue also lower the achieved rate, but show no capacity.
 func Overloaded(r *record.Run) bool {
 	m := r.Measured
-	if r.Knobs.Mode != "open" || !r.Steady() || !r.Verdict.Has(shortfalls...) || r.Verdict.Backlogged() || m.DroppedNoLeader > m.DroppedCap || r.Throughput() < 2 {
+	if r.Knobs.Mode != record.OpenLoop || !r.Steady() || !r.Verdict.Has(shortfalls...) || r.Verdict.Backlogged() || m.DroppedNoLeader > m.DroppedCap || r.Throughput() < 2 {
 		return false
 	}
 	behind := diagnosis.ShareBehind(r)

@@ -116,13 +116,15 @@ func unsuitable(r *record.Run) string {
 		return "faults or a ramp"
 	case r.Cluster.NonVoters() != nil:
 		return "non-voters"
-	case r.Grouped() || r.Cluster.Apply() > 0:
-		return "RAFT_GROUPS or APPLY"
+	case r.Variations() != nil:
+		return strings.Join(r.Variations(), " ")
+	case r.Grouped():
+		return "RAFT_GROUPS"
 	case k.SizeMix != "":
 		return "a mix of sizes"
 	case k.Reads > 0:
 		return "reads"
-	case k.Mode == "open" && (k.Arrival != "poisson" || k.Burst > 1):
+	case k.Mode == record.OpenLoop && (k.Arrival != "poisson" || k.Burst > 1):
 		return "no Poisson arrivals"
 	}
 	return ""
@@ -148,7 +150,7 @@ func (rs *Runs) add(file string, r *record.Run) {
 		x.SyncMS = float64(r.Conditions.Sync(1)) / 1e6
 	}
 	x.overloaded = !x.valid && !slices.ContainsFunc(r.Verdict.Reasons, func(r record.Reason) bool { return !record.ByLoad(r.Code) })
-	if r.Knobs.Mode == "open" {
+	if r.Knobs.Mode == record.OpenLoop {
 		x.Rate = float64(r.Knobs.Rate)
 		for rank, to := range map[float64]*float64{50: &x.p50MS, 99: &x.p99MS} {
 			if v := results.Latency(rank, r); v.Bound != results.AtLeast && x.valid {

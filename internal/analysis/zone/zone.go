@@ -356,7 +356,7 @@ type Knee struct {
 // InputError.
 func Of(lad ladder.Ladder, l Limits) (Zone, error) {
 	for _, r := range lad.Rows {
-		if r.Mode != "open" {
+		if r.Mode != record.OpenLoop {
 			return Zone{}, &ladder.InputError{File: r.File, Line: r.Line, Text: "a closed-loop run has no offered rate: a zone needs MODE=open"}
 		}
 	}

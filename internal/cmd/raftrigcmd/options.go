@@ -109,7 +109,7 @@ func (o optionChecker) validate(ctx context.Context, goals []goal, selection opt
 	}
 	for _, g := range goals {
 		options := options.For(g.command)
-		err = cmp.Or(err, option.CheckGroups(options), option.CheckApply(options), option.CheckFaults(options))
+		err = cmp.Or(err, options.CheckRefusals())
 	}
 	if err != nil {
 		return nil, err

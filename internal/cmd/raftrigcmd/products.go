@@ -75,11 +75,12 @@ func (o productOpener) ofGoal(ctx context.Context, options option.Set, g goal) (
 
 // ruledOut says which option of a command the product cannot take with any settings, or is empty.
 func ruledOut(ctx context.Context, options option.Set, p *rig.Product, command string) string {
-	switch {
-	case option.RAFT_GROUPS.Row().AppliesTo(command) && slices.Min(option.GroupCounts(options)) > 1 && p.LacksGroups(ctx):
-		return "it does not take RAFT_GROUPS"
-	case option.APPLY.Row().AppliesTo(command) && options.Duration(option.APPLY, 0) > 0 && p.LacksApply(ctx):
-		return "it does not take APPLY"
+	capabilities, err := p.Capabilities(ctx)
+	if err != nil { // the product's command reports it
+		return ""
+	}
+	if o := options.For(command).RulesOut(capabilities); o != nil {
+		return "it does not take " + o.Name
 	}
 	return ""
 }

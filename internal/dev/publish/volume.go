@@ -20,7 +20,7 @@ func (f files) volume(dir, page string) error {
 	}
 	all := slices.Concat(slices.Collect(maps.Values(volumes))...)
 	intro := fmt.Sprintf("## On a small volume\n\nThe runs have `%v` and values of %d bytes.\n", all[0].Conditions, all[0].Knobs.Size)
-	if open := all.Mode("open"); len(open) > 0 {
+	if open := all.Mode(record.OpenLoop); len(open) > 0 {
 		intro += fmt.Sprintf("The runs with snapshots are at %s writes/s.\n", figures.Rate(float64(open[0].Knobs.Rate)))
 	}
 	intro += "[The method](recheck.md#the-small-volume) explains the columns."

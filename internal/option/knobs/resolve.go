@@ -38,7 +38,7 @@ func (k *Knobs) resolveChoices(set map[string]bool) error {
 	k.checkReads = cmp.Or(k.checkReads, "auto")
 	if err := cmp.Or(
 		k.resolveWorkload(set),
-		choose("mode", &k.mode, "closed", "open"),
+		chooseValue("mode", &k.Mode, k.mode, loadgen.Closed, loadgen.Open),
 		choose("pace", &k.WantPace, "spin", "park", "auto"),
 		choose("check-reads", &k.checkReads, "auto", loadgen.Linearizable.String()),
 		choose("idle", &k.WantIdle, cpuidle.Kernel, cpuidle.Polling, "auto"),
@@ -48,10 +48,7 @@ func (k *Knobs) resolveChoices(set map[string]bool) error {
 	); err != nil {
 		return err
 	}
-	k.Mode, k.StrictReads = loadgen.Closed, k.checkReads != "auto"
-	if k.mode == "open" {
-		k.Mode = loadgen.Open
-	}
+	k.StrictReads = k.checkReads != "auto"
 	switch {
 	case k.Mode == loadgen.Closed && set["rate"]:
 		return loadgen.Usagef("RATE=%d: a rate requires MODE=open; in a closed loop the rate is a result", k.Rate)

@@ -35,7 +35,7 @@ func cluster(r *record.Run) string {
 	} else if c.LeaderBefore > 0 {
 		parts = append(parts, fmt.Sprintf("leader node %d term %d", c.LeaderBefore, c.TermBefore))
 	}
-	if s := servers(c); s != "" {
+	if s := servers(r); s != "" {
 		parts = append(parts, s)
 	}
 	if c.Foreign {
@@ -68,7 +68,8 @@ func versions(c record.Cluster) string {
 
 // servers says in the words that all products share how they were set, and what the
 // slowest of their disks does alone.
-func servers(c record.Cluster) string {
+func servers(r *record.Run) string {
+	c := r.Cluster
 	var parts []string
 	if c.Durable != "" {
 		parts = append(parts, c.Durable)
@@ -86,9 +87,7 @@ func servers(c record.Cluster) string {
 	if t := id["server."+record.ElectionTimeout]; t != "" {
 		parts = append(parts, "election timeout "+t)
 	}
-	if apply := c.Apply(); apply > 0 {
-		parts = append(parts, "APPLY="+record.ApplyText(apply))
-	}
+	parts = append(parts, r.Variations()...)
 	if f := id.Frontend(); f != record.Native {
 		parts = append(parts, f+" front end")
 	}

@@ -222,9 +222,9 @@ func writeLimit(w io.Writer, r *record.Run) {
 		fmt.Fprintf(w, "  limited by socket buffers: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
 	case by == limit.ByHost:
 		fmt.Fprintf(w, "  limited by the host's CPU: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
-	case r.Knobs.Mode == "closed" && busy:
+	case r.Knobs.Mode == record.ClosedLoop && busy:
 		fmt.Fprintln(w, "  limited by the product at this number of outstanding requests: the host was busy, but added little to the latency")
-	case r.Knobs.Mode == "closed":
+	case r.Knobs.Mode == record.ClosedLoop:
 		fmt.Fprintln(w, "  limited by the product at this number of outstanding requests: the host had CPU to spare")
 	}
 }

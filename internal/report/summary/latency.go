@@ -15,7 +15,7 @@ import (
 
 // latencies prints the percentile table and what qualifies it.
 func latencies(w *page, r *record.Run, withStages bool) {
-	open := r.Knobs.Mode == "open"
+	open := r.Knobs.Mode == record.OpenLoop
 	latency, lag := "from the send", "reply to next send"
 	if open {
 		latency, lag = "from the scheduled time", "scheduled to sent"

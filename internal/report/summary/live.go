@@ -10,7 +10,7 @@ import (
 
 // Target names what a run aims at: "100 threads" or "5000/s".
 func Target(k record.Knobs) string {
-	if k.Mode == "open" {
+	if k.Mode == record.OpenLoop {
 		return k.RateText() + "/s"
 	}
 	return plural.Count(k.Threads, "thread")
@@ -21,7 +21,7 @@ func Target(k record.Knobs) string {
 func LiveLine(product string, k record.Knobs, s record.Second) string {
 	var b strings.Builder
 	target := Target(k)
-	if k.Mode != "open" {
+	if k.Mode != record.OpenLoop {
 		target = fmt.Sprintf("threads=%d", k.Threads)
 	}
 	ofReplies := func(us float64) string {

@@ -68,7 +68,7 @@ func settings(w io.Writer, r *record.Run) {
 		p("name: %s\n", runname.Clean(r.Name))
 	}
 	p("%s  %s  %s", r.Product, k.Mode, Target(k))
-	if k.Mode == "open" {
+	if k.Mode == record.OpenLoop {
 		p(" %s, burst %d", k.Arrival, k.Burst)
 		if k.Arrival == "poisson" {
 			p(", seed %d", k.Seed)
@@ -98,7 +98,7 @@ func settings(w io.Writer, r *record.Run) {
 		p(" (settled)")
 	}
 	p(", measured %s s, drained %.1f s", trim(r.MeasuredS), r.DrainedS)
-	if k.Mode == "open" {
+	if k.Mode == record.OpenLoop {
 		p(", in-flight cap %d", k.MaxInflight)
 	}
 	p("\n%s", plural.Count(k.Lanes, "lane"))
@@ -151,7 +151,7 @@ func counts(w *page, r *record.Run) {
 	}
 	lost("failed", m.Failed, "rejected, not applied")
 	lost("unanswered", m.Unanswered, fmt.Sprintf("no reply %d, lost with connection or leader %d", m.NoReply, m.Lost))
-	if r.Knobs.Mode == "open" {
+	if r.Knobs.Mode == record.OpenLoop {
 		lost("dropped", m.Dropped(), fmt.Sprintf("cap %d, no leader %d", m.DroppedCap, m.DroppedNoLeader))
 	}
 	w.table(render.Styled{Rows: rows, First: 1, End: 4})

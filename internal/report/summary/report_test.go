@@ -42,7 +42,7 @@ func TestCluster(t *testing.T) {
 		t.Error(got)
 	}
 	c = record.Cluster{Nodes: []record.Node{{Settings: map[string]string{record.Frontend: record.Common, record.Profile: record.Stock}}}}
-	if got := servers(c); got != "common front end, stock profile" {
+	if got := servers(&record.Run{Cluster: c}); got != "common front end, stock profile" {
 		t.Error(got)
 	}
 	if got := cluster(&record.Run{}); got != "" {

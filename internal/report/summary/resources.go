@@ -12,7 +12,7 @@ import (
 // resources prints what the clients and servers used, and how the hosts' CPU time was divided.
 func resources(w io.Writer, r *record.Run) {
 	p := func(format string, args ...any) { fmt.Fprintf(w, format, args...) }
-	if r.Knobs.Mode == "closed" && r.Little > 0 {
+	if r.Knobs.Mode == record.ClosedLoop && r.Little > 0 {
 		p("  Little's ratio %.3f (throughput x mean latency / outstanding)\n", r.Little)
 	}
 	g := r.Rig

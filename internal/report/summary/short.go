@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftrig/internal/analysis/diagnosis"
+	"raftrig/internal/option"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/results/limit"
 	"raftrig/internal/results/served"
@@ -52,7 +53,7 @@ func ShortSummary(out io.Writer, r *record.Run) error {
 func shortSettings(w io.Writer, r *record.Run) {
 	k, c := r.Knobs, r.Cluster
 	load := "open loop at " + Target(k)
-	if k.Mode == "closed" {
+	if k.Mode == record.ClosedLoop {
 		load = fmt.Sprintf("closed loop of %d (hides stalls)", k.Threads)
 	}
 	size := fmt.Sprint(k.MeanSize(), " B")
@@ -68,11 +69,11 @@ func shortSettings(w io.Writer, r *record.Run) {
 	} else if c.Durable != "" {
 		fmt.Fprintf(w, ", DURABLE=%s", c.Durable)
 	}
-	if apply := c.Apply(); apply > 0 {
-		fmt.Fprintf(w, ", APPLY=%s", record.ApplyText(apply))
-	}
-	if us := c.MeasuredApplyUS(); us > 0 {
-		fmt.Fprintf(w, " (measured %s)", display.Latency(us))
+	for _, variation := range r.Variations() {
+		fmt.Fprint(w, ", ", variation)
+		if us := c.MeasuredApplyUS(); us > 0 && strings.HasPrefix(variation, option.APPLY.Is("")) {
+			fmt.Fprintf(w, " (measured %s)", display.Latency(us))
+		}
 	}
 	if c.Emulated && r.Conditions == nil {
 		fmt.Fprint(w, ", emulated network")
@@ -141,7 +142,7 @@ func shortLatencies(w io.Writer, r *record.Run) {
 func shortLimit(w io.Writer, r *record.Run) {
 	switch by := limit.Of(r); {
 	case by == limit.ByProduct:
-	case r.Knobs.Mode == "closed" || slices.ContainsFunc(r.Verdict.Codes(), record.ByLoad):
+	case r.Knobs.Mode == record.ClosedLoop || slices.ContainsFunc(r.Verdict.Codes(), record.ByLoad):
 		writeLimit(w, r)
 	default:
 		saturation(w, by)

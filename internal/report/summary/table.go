@@ -17,7 +17,7 @@ func Table(runs []*record.Run) render.Styled {
 	rows := render.Table{{"product", "durable", "load", "answered/s", "p50", "p99", "p99.9", "max", "verdict"}}
 	for _, r := range runs {
 		load := fmt.Sprintf("%d outstanding", r.Knobs.Threads)
-		if r.Knobs.Mode == "open" {
+		if r.Knobs.Mode == record.OpenLoop {
 			load = fmt.Sprintf("%s %s", Target(r.Knobs), r.Knobs.Arrival)
 			if r.Knobs.Burst > 1 {
 				load += fmt.Sprintf(", burst %d", r.Knobs.Burst)
@@ -41,7 +41,7 @@ func Table(runs []*record.Run) render.Styled {
 		if r.Rig.Library {
 			load += ", through a client library"
 		}
-		rows = append(rows, []string{name(r), servers(r.Cluster), r.Knobs.Mode + ", " + load, fmt.Sprintf("%.0f", r.Throughput()),
+		rows = append(rows, []string{name(r), servers(r), r.Knobs.Mode + ", " + load, fmt.Sprintf("%.0f", r.Throughput()),
 			percentile(r.Latency, 50), percentile(r.Latency, 99), percentile(r.Latency, 99.9), percentile(r.Latency, 100), judged(r)})
 	}
 	return render.Styled{Rows: rows, First: 3, End: len(rows[0]) - 1}

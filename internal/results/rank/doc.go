@@ -5,7 +5,7 @@
 // durability, emulated conditions, server settings, and a build hash that changes only with the code.
 // CSV files, benchmark lines and comparisons carry all of it.
 //
-// record/settings.go declares each setting once: its option, its name in the identity, how a record
+// Package record declares each setting once: its option, its name in the identity, how a record
 // gives its value, and its role.
 //
 //	role           runs that differ           examples

@@ -137,7 +137,7 @@ var passedOn = pairs.Set{pairs.SLO, pairs.Reads, pairs.Groups, pairs.Apply, pair
 func refusedByTable(command string, words []string) bool {
 	problems, err := option.Selection{Commands: []string{command}}.Check(option.ParseVars(words))
 	options := option.Set{}.With(words...).For(command)
-	return problems != nil || cmp.Or(err, option.CheckGroups(options), option.CheckApply(options), option.CheckFaults(options)) != nil
+	return problems != nil || cmp.Or(err, options.CheckRefusals()) != nil
 }
 
 // Every plan runs to its end with every pair of features, and in every format.

@@ -18,7 +18,7 @@ type Repeats struct {
 }
 
 func at(rate int64, runs []*record.Run) []*record.Run {
-	return results.Where(runs, func(r *record.Run) bool { return r.Knobs.Mode == "open" && r.Knobs.Rate == rate })
+	return results.Where(runs, func(r *record.Run) bool { return r.Knobs.Mode == record.OpenLoop && r.Knobs.Rate == rate })
 }
 
 // Rate is the load that was repeated. Up to release aefe450, that was the moderate one.
@@ -48,7 +48,7 @@ func (r Repeats) CPUUS() (path, follower float64) {
 
 // Highest is the ceiling.
 func (r Repeats) Highest() results.Value {
-	return results.CeilingOf(results.Where(r.All, func(r *record.Run) bool { return r.Knobs.Mode == "closed" }), results.StepOf).Value
+	return results.CeilingOf(results.Where(r.All, func(r *record.Run) bool { return r.Knobs.Mode == record.ClosedLoop }), results.StepOf).Value
 }
 
 // RepeatsHeader names the cells of Repeats.Cells.

@@ -34,7 +34,7 @@ func ReadVolumes(dir string) (map[string]Volume, error) {
 			shared[r.Knobs.Mode] = "a disk without interleaved syncs"
 		}
 		shared["model"] = fmt.Sprint("emulator model ", r.Conditions.Model)
-		if r.Knobs.Mode == "open" {
+		if r.Knobs.Mode == record.OpenLoop {
 			shared["rate"] = fmt.Sprint("RATE=", r.Knobs.Rate)
 		}
 		for key, value := range shared {
@@ -74,7 +74,7 @@ func (v Volume) Highest() results.Value {
 // SearchOptions repeat the search for a known ceiling with raftrig compare. They omit paths, which
 // exist only on the host that measured it.
 func (v Volume) SearchOptions() []string {
-	r := results.Valid(v.Mode("closed"))[0]
+	r := results.Valid(v.Mode(record.ClosedLoop))[0]
 	options := append(r.Conditions.Options(), fmt.Sprint("SIZE=", r.Knobs.Size), fmt.Sprintf("WINDOW=%gs", 2*r.Knobs.MeasureS))
 	if r.Knobs.Keys > 0 {
 		options = append(options, fmt.Sprint("KEYS=", r.Knobs.Keys))
@@ -95,9 +95,9 @@ func (v Volume) Cells() []string {
 	if !v.Counted() {
 		return []string{"-", "not counted", "not counted", "-", "-", "-"}
 	}
-	highest, open := v.Highest(), results.Valid(v.Mode("open"))
-	fastest := results.Where(results.Valid(v.Mode("closed")), func(r *record.Run) bool { return slices.Contains(highest.Samples, r.Throughput()) })
-	ceiling := orRejected(highest.Format(perSecond), v.Mode("closed"))
+	highest, open := v.Highest(), results.Valid(v.Mode(record.OpenLoop))
+	fastest := results.Where(results.Valid(v.Mode(record.ClosedLoop)), func(r *record.Run) bool { return slices.Contains(highest.Samples, r.Throughput()) })
+	ceiling := orRejected(highest.Format(perSecond), v.Mode(record.ClosedLoop))
 	if n := len(highest.Samples); n > 1 {
 		ceiling += fmt.Sprintf(" (%s, n=%d)", distance(highest.Samples, highest.Median(), results.RateTie), n)
 	} else if n == 1 {
@@ -107,7 +107,7 @@ func (v Volume) Cells() []string {
 	timed := results.Where(open, func(r *record.Run) bool { return r.Conditions.Disk.Interleaved })
 	return []string{
 		ceiling, results.Of(fastest, (*record.Run).WriteAmplification).Format(figures.Digits),
-		orRejected(results.Of(open, (*record.Run).WriteAmplification).Format(figures.Digits), v.Mode("open")), snapshots(open),
+		orRejected(results.Of(open, (*record.Run).WriteAmplification).Format(figures.Digits), v.Mode(record.OpenLoop)), snapshots(open),
 		results.Latency(50, timed...).Format(figures.Milliseconds), results.Latency(99, timed...).Format(figures.Milliseconds),
 	}
 }

@@ -41,7 +41,7 @@ func Stalled(run *record.Run, second int, stallS float64) (around []record.Secon
 	if usual == 0 {
 		return around, []string{"nothing was sent"}, nil
 	}
-	if run.Knobs.Mode == "open" {
+	if run.Knobs.Mode == record.OpenLoop {
 		if lowest < flat*usual {
 			faults = append(faults, fmt.Sprintf("the open loop sent %.0f in a second of the pause instead of %.0f: the schedule depends on replies, or the in-flight cap was reached", lowest, usual))
 		}
