@@ -41,7 +41,7 @@ type load struct {
 }
 
 func (r *run) load() load {
-	if r.Mode == "closed" {
+	if r.Mode == record.ClosedLoop {
 		return load{threads: r.Threads}
 	}
 	return load{rate: r.Offered, arrivals: r.Settings["arrival"] + " " + r.Settings["burst"]}
@@ -81,7 +81,7 @@ func commonLoads(runs []*run, products int) (loads []load) {
 // addLatencies adds p50 and p99 at the commonest rate, after p50 at a second load. With reads, the
 // writes and the reads each have these columns.
 func (b *board) addLatencies() {
-	open := func(x *run) bool { return x.Mode == "open" && x.poolable() }
+	open := func(x *run) bool { return x.Mode == record.OpenLoop && x.poolable() }
 	loads := commonLoads(where(b.runs, open), len(byProduct(b.runs)))
 	if len(loads) == 0 {
 		return
@@ -198,7 +198,7 @@ func (b *board) searching() map[*run]bool {
 		if x.Threads == results.Loads[0] {
 			searches[x.Product] = nil
 		}
-		if x.Mode == "closed" && (slices.Contains(results.Loads, x.Threads) || x.Threads == searches[x.Product].Next()) {
+		if x.Mode == record.ClosedLoop && (slices.Contains(results.Loads, x.Threads) || x.Threads == searches[x.Product].Next()) {
 			found[x], searches[x.Product] = true, append(searches[x.Product], results.StepOf(x.Rec))
 		}
 	}
@@ -222,7 +222,7 @@ func (b *board) addCeiling() {
 // addThroughput adds the commonest other closed loop, with its CPU time per request.
 func (b *board) addThroughput() {
 	searching := b.searching()
-	loads := commonLoads(where(b.runs, func(x *run) bool { return x.Mode == "closed" && !searching[x] }), 0)
+	loads := commonLoads(where(b.runs, func(x *run) bool { return x.Mode == record.ClosedLoop && !searching[x] }), 0)
 	if len(loads) == 0 {
 		return
 	}

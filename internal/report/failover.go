@@ -79,15 +79,12 @@ func (s crashSet) setup() string {
 	return strings.Join(append([]string{s.version(), s.Settings.Frontend() + " front end", s.conditionsName(), s.durability()}, s.service()...), ", ")
 }
 
-// service names the groups and the state machine's cost, which both lengthen a failover.
+// service names the groups and the variations, such as the state machine's cost, which can lengthen a failover.
 func (r *run) service() (facts []string) {
 	if groups := results.RaftGroups(r.Settings); groups != "" {
 		facts = append(facts, groups)
 	}
-	if apply := r.Rec.Cluster.Apply(); apply > 0 {
-		facts = append(facts, "APPLY="+record.ApplyText(apply))
-	}
-	return facts
+	return append(facts, r.Rec.Variations()...)
 }
 
 func (s crashSet) cells() []barCell {

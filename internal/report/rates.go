@@ -77,7 +77,7 @@ func (r *Report) confirmedRates() (rows []*rateRow) {
 	violated := r.violated()
 	for _, g := range r.Groups {
 		runs := where(g.runs, func(x *run) bool {
-			return x.Mode == "open" && !x.Faults() && !x.ramp() && !x.unfinished() && x.slo() != ""
+			return x.Mode == record.OpenLoop && !x.Faults() && !x.ramp() && !x.unfinished() && x.slo() != ""
 		})
 		for _, same := range rank.GroupBy(runs, func(x *run) [2]string { return [2]string{x.Label, x.slo()} }) {
 			rows = append(rows, newestRate(repeats(same, (*run).slo), violated, r.options.Features.ReviewRate))

@@ -102,7 +102,7 @@ func (r *reading) archive(ctx context.Context, path string) {
 		}
 		row := ladder.FromRun(rec)
 		row.File, row.Record = filepath.Join(path, name), filepath.Base(name)
-		if row.Product == "" || !(row.MeasureS > 0) && !results.Unfinished(rec) || row.Mode != "closed" && (row.Mode != "open" || row.Offered < 1) {
+		if row.Product == "" || !(row.MeasureS > 0) && !results.Unfinished(rec) || row.Mode != record.ClosedLoop && (row.Mode != record.OpenLoop || row.Offered < 1) {
 			r.note(fmt.Errorf("%s: %s lacks a product, a load or a measured window", path, name))
 		} else {
 			r.runs = append(r.runs, &run{Row: row, Rec: rec, archived: true})

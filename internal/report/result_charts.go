@@ -45,8 +45,8 @@ func (e *result) confirmedRates() map[string]table.Value {
 func (e *result) drawRuns() {
 	runs := where(e.Runs, func(x *run) bool { return x.Rec != nil && !x.unfinished() })
 	faulty := where(runs, func(x *run) bool { return len(x.Rec.Faults) > 0 })
-	open := where(runs, func(x *run) bool { return x.Mode == "open" && len(x.Rec.Faults) == 0 })
-	closed := where(runs, func(x *run) bool { return x.Mode == "closed" && len(x.Rec.Faults) == 0 })
+	open := where(runs, func(x *run) bool { return x.Mode == record.OpenLoop && len(x.Rec.Faults) == 0 })
+	closed := where(runs, func(x *run) bool { return x.Mode == record.ClosedLoop && len(x.Rec.Faults) == 0 })
 	switch {
 	case len(open) > 0 && (len(e.confirmedRates()) > 0 || e.Command == "choose" || e.Command == "edge"):
 		e.Drawings, closed = append(e.Drawings, e.searchChart(open)), nil

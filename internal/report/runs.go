@@ -198,7 +198,9 @@ func repeats(runs []*run, apart func(*run) string) (all [][]*run) {
 	return all
 }
 
-func (r *run) inSeries() bool { return r.Mode == "open" && !r.Faults() && !r.ramp() && r.counts() }
+func (r *run) inSeries() bool {
+	return r.Mode == record.OpenLoop && !r.Faults() && !r.ramp() && r.counts()
+}
 
 // counts says whether the run tells what a system carries. One that is INVALID for the
 // load alone does: not that.
@@ -232,7 +234,7 @@ func (r *run) Served(rank float64) string {
 
 // LoadText is what was asked for: 5k/s, or 100 outstanding.
 func (r *run) LoadText() string {
-	if r.Mode == "closed" {
+	if r.Mode == record.ClosedLoop {
 		return fmt.Sprintf("%d outstanding", r.Threads)
 	}
 	if r.ramp() {

@@ -100,7 +100,7 @@ func durability(runs []*run) (t barTable, ok bool) {
 		return t, false
 	}
 	shown := table.Percentile(results.All, 99).In(pageLatency).Named("p99 latency")
-	if runs[0].Mode == "closed" {
+	if runs[0].Mode == record.ClosedLoop {
 		shown = requestsPerSecond
 	}
 	t.Title = runs[0].LoadText() + ": " + shown.Heading

@@ -7,6 +7,7 @@ import (
 	"html/template"
 	"math"
 	"slices"
+	"strings"
 
 	"raftrig/internal/report/chart"
 	runreport "raftrig/internal/report/summary"
@@ -196,7 +197,7 @@ func timelineChart(run *record.Run, fine bool) chart.Chart {
 		end = moments[n-1].AtS + step
 	}
 	c := chart.Chart{
-		Title: cmp.Or(run.Cluster.Versions[run.Product], run.Product) + " at " + loadText(run) + ", over time",
+		Title: cmp.Or(run.Cluster.Versions[run.Product], run.Product) + " at " + strings.Join(append([]string{loadText(run)}, run.Variations()...), ", ") + ", over time",
 		X:     timeAxis(run.Knobs.WarmupS, end), Caption: latencyGaps(run, moments),
 		Panels: []chart.Panel{
 			{Title: "requests/s", Height: 150, Y: chart.Scale{Max: 1.08 * max(most, 1)}, Format: chart.FormatRate, Curves: []chart.Curve{
@@ -287,7 +288,7 @@ func nodePanel(run *record.Run) chart.Panel {
 }
 
 func loadText(run *record.Run) string {
-	if run.Knobs.Mode == "closed" {
+	if run.Knobs.Mode == record.ClosedLoop {
 		return fmt.Sprintf("%d outstanding", run.Knobs.Threads)
 	}
 	if to := run.Knobs.RampTo; to > 0 {

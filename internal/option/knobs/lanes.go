@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"raftrig/loadgen"
+	"raftrig/record"
 )
 
 // DefaultLanesFor sets the lanes of a client that has a host with so many physical cores to
@@ -15,7 +16,7 @@ func (k *Knobs) DefaultLanesFor(cores, clients int) {
 		return
 	}
 	limit := k.Threads // for all clients together
-	if strings.EqualFold(k.mode, "open") {
+	if strings.EqualFold(k.mode, record.OpenLoop) {
 		limit = loadgen.MaxLanes
 		if set["max-inflight"] {
 			limit = k.MaxInflight / max(1, k.Burst)

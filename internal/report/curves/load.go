@@ -47,7 +47,7 @@ func (w Sweep) facts() (all []string) {
 	if run := w.sample(); run != nil {
 		add(run.Knobs.Workload != "", "the workload "+run.Knobs.Workload)
 		add(run.Knobs.Reads > 0, fmt.Sprintf("%.3g%% %s reads", 100*run.Knobs.Reads, run.Knobs.Consistency))
-		add(run.Cluster.Apply() > 0, "APPLY="+record.ApplyText(run.Cluster.Apply()))
+		all = append(all, run.Variations()...)
 		all = append(all, place(run)...)
 	}
 	return results.Map(all, strings.TrimSpace)

@@ -137,7 +137,7 @@ func (f *finder) read(path string) ladder.Ladder {
 	if err != nil {
 		f.notes = append(f.notes, err.Error())
 	}
-	if err != nil || slices.ContainsFunc(l.Rows, func(r ladder.Row) bool { return r.Mode != "open" || r.Settings["client.faults"] != "" }) {
+	if err != nil || slices.ContainsFunc(l.Rows, func(r ladder.Row) bool { return r.Mode != record.OpenLoop || r.Settings["client.faults"] != "" }) {
 		return ladder.Ladder{}
 	}
 	return l

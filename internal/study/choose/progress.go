@@ -31,7 +31,7 @@ func (c *Strategy) Progress(r *study.Result) string {
 		return fmt.Sprintf("products: %d, %s; runs done: %d; about %v left\n", len(c.products), order, runs, left)
 	case study.Failover(*r) != "":
 		return fmt.Sprintf("%s %s: %s, %s\n", r.Subject.Name, r.Kind, study.Failover(*r), r.Row.Verdict)
-	case r.Row.Mode == "closed":
+	case r.Row.Mode == record.ClosedLoop:
 		return fmt.Sprintf("%s %s: %s req/s, %s\n", r.Subject.Name, r.Kind, figures.ShortRate(r.Row.Achieved), r.Row.Verdict)
 	}
 	return fmt.Sprintf("%s %s: %s req/s, p99 %s, SLO %s, %s\n",

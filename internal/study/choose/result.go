@@ -146,7 +146,7 @@ func (c *Strategy) Add(s study.Result) bool {
 		runs.Add(run)
 	}
 	class := rank.Of(p.declared(), s.Row.Settings, "")
-	if class.Size = run.Knobs.Size; run.Knobs.Mode != "closed" && p.Class.Conns > 0 || k.spread {
+	if class.Size = run.Knobs.Size; run.Knobs.Mode != record.ClosedLoop && p.Class.Conns > 0 || k.spread {
 		class.Conns = p.Class.Conns
 	}
 	p.Class = class

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"raftrig/internal/analysis/diagnosis"
 	"raftrig/internal/analysis/figures"
@@ -104,10 +103,7 @@ func readsNote(products []Result) string {
 // setting describes what all products ran under.
 func setting(products []Result) string {
 	r, floors := products[0], []float64(nil)
-	servers := "DURABLE=" + cmp.Or(r.Durable, "unknown")
-	if r.ApplyUS > 0 {
-		servers += ", APPLY=" + record.ApplyText(time.Duration(r.ApplyUS)*time.Microsecond)
-	}
+	servers := strings.Join(append([]string{"DURABLE=" + cmp.Or(r.Durable, "unknown")}, r.variations...), ", ")
 	text := fmt.Sprintf("Conditions: %v, %s.", r.Conditions, servers)
 	if r.Conditions == nil && r.Topology == "local" {
 		return fmt.Sprintf("No emulated conditions, %s. On loopback, the results show only CPU cost.", servers)

@@ -45,6 +45,9 @@ type Result struct {
 	Error  string `json:"error,omitempty"`
 	// SyncsInMemory is as in record.Cluster.
 	SyncsInMemory bool `json:"syncs_in_memory,omitempty"`
+
+	// variations are those of record.Run.Variations.
+	variations []string
 }
 
 // Measurement is one run. A figure that the run does not support is 0.
@@ -161,6 +164,7 @@ func resultOf(s *study.Subject) Result {
 		result.Conditions, result.Topology, result.Durable = r.Conditions, r.Cluster.Topology, r.Cluster.Durable
 		result.Reads, result.Consistency, result.ApplyUS = r.Knobs.Reads, r.Knobs.Consistency, r.Cluster.Apply().Microseconds()
 		result.SyncsInMemory, result.Departures = r.Cluster.SyncsInMemory, profile.Departures(r.Cluster)
+		result.variations = r.Variations()
 		result.Window = cmp.Or(summary.FullWindow(r.Run), result.Window)
 		if r.Kind != light && r.Kind != moderate {
 			ceilings = append(ceilings, r)

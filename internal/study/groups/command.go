@@ -9,6 +9,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"raftrig/internal/analysis/figures"
@@ -131,9 +132,7 @@ func (y *strategy) setting() string {
 			if r.Conditions != nil {
 				where = r.Conditions.String()
 			}
-			if apply := r.Cluster.Apply(); apply > 0 {
-				where += ", APPLY=" + record.ApplyText(apply)
-			}
+			where = strings.Join(append([]string{where}, r.Variations()...), ", ")
 			return fmt.Sprintf("%d nodes, log %s, %s. Active groups get %s requests/s in all, for %v. Faults are injected at %d requests/s, beside a probe of every group. Each figure is one run.",
 				len(r.Cluster.Nodes), r.Cluster.Durable, where, figures.Rate(float64(y.rate)), y.window, y.faultRate())
 		}

@@ -38,9 +38,7 @@ func Setting(l sizing.Load, r *record.Run) string {
 		parts = append(parts, fmt.Sprintf("BURST=%d", r.Knobs.Burst))
 	}
 	parts = append(parts, fmt.Sprintf("%.0f%% reads", 100*r.Knobs.Reads), fmt.Sprintf("values of %d B", r.Knobs.MeanSize()), plural.Count(len(r.Cluster.Nodes), "node"))
-	if apply := r.Cluster.Apply(); apply > 0 {
-		parts = append(parts, "APPLY="+record.ApplyText(apply))
-	}
+	parts = append(parts, r.Variations()...)
 	if r.Cluster.Durable != "" {
 		parts = append(parts, "DURABLE="+r.Cluster.Durable)
 	}

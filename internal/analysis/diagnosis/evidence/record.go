@@ -157,7 +157,7 @@ func readLoad(r *record.Run) Load {
 		return l
 	}
 	offered := float64(max(1, m.Offered))
-	l.ClosedLoop, l.Threads, l.Burst = k.Mode == "closed", k.Threads, k.Burst
+	l.ClosedLoop, l.Threads, l.Burst = k.Mode == record.ClosedLoop, k.Threads, k.Burst
 	l.ReadOnly, l.WriteShare = k.Reads >= 1, 1-k.Reads
 	l.MeanSize, l.MaxSize = float64(k.MeanSize()), float64(k.Size)
 	l.Offered, l.Rate = offered/r.MeasuredS, r.Throughput()
