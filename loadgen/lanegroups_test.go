@@ -77,7 +77,10 @@ func (c *sharded) Close() error {
 func (c *sharded) run(t *testing.T, cfg Config) record.Run {
 	t.Helper()
 	c.groups, c.sent = cfg.Groups, make([]int, cfg.Groups)
-	rig, err := New(cfg, func(w Wiring) (Client, error) { c.w = w; return c, nil }, Options{Virtual: func(int) Clock { return c }})
+	rig, err := New(cfg, func(w Wiring) (Client, error) {
+		c.w = w
+		return DeclareClient(c, ClientCapabilities{GroupRouter: c}), nil
+	}, Options{Virtual: func(int) Clock { return c }})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,7 +43,10 @@ func TestLocalReadsNeedNoLeader(t *testing.T) {
 	} {
 		x.Lanes, x.Size, x.Keys, x.Seed, x.Measure, x.DrainTimeout = 1, 64, 10, 1, 3*time.Second, time.Second
 		c := &electing{local: x.local}
-		rig, err := New(x.Config, func(w Wiring) (Client, error) { c.w = w; return c, nil }, Options{Virtual: func(int) Clock { return c }})
+		rig, err := New(x.Config, func(w Wiring) (Client, error) {
+			c.w = w
+			return DeclareClient(c, ClientCapabilities{LeaderlessReader: c}), nil
+		}, Options{Virtual: func(int) Clock { return c }})
 		if err != nil {
 			t.Fatal(err)
 		}

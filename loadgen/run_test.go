@@ -499,7 +499,8 @@ func (c *connecting) Wait(until int64) int {
 func TestRigWaitsWhileConnectionsComeUp(t *testing.T) {
 	for limit, want := range map[int]string{3: "", 2: "the leader accepted 2 of 3 connections, and no more within 200ms"} {
 		rig, err := New(short(Open, 1), func(w Wiring) (Client, error) {
-			return &connecting{instant: instant{w: w, used: map[uint32]bool{}}, limit: limit}, nil
+			c := &connecting{instant: instant{w: w, used: map[uint32]bool{}}, limit: limit}
+			return DeclareClient(c, ClientCapabilities{Connector: c}), nil
 		}, Options{ReadyTimeout: 200 * time.Millisecond})
 		if err != nil {
 			t.Fatal(err)

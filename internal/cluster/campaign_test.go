@@ -42,7 +42,7 @@ func TestOnlyANewClusterCampaigns(t *testing.T) {
 		test.third.Node = 3
 		system := new(campaigner)
 		nodes := []status{{Node: 1, Term: test.term}, {Node: 2, Term: test.term}, test.third}
-		asked := (&Cluster{System: system}).CampaignIfNew(t.Context(), nodes, test.node)
+		asked := (&Cluster{System: loadgen.Declare(system, loadgen.Capabilities{Leadership: loadgen.Leadership{Campaign: system.Campaign}})}).CampaignIfNew(t.Context(), nodes, test.node)
 		if !slices.Equal(system.asked, test.want) || asked != (test.want != nil) {
 			t.Errorf("%s: asked %v and reported %v, want %v", name, system.asked, asked, test.want)
 		}

@@ -90,7 +90,9 @@ func TestBalance(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			nodes, err := (&Cluster{System: &sharded{leaders: slices.Repeat([]int{1}, 999), transfer: c.transfer}}).Balance(t.Context())
+			s := &sharded{leaders: slices.Repeat([]int{1}, 999), transfer: c.transfer}
+			system := loadgen.Declare(s, loadgen.Capabilities{Leadership: loadgen.Leadership{GroupTransferrer: s}})
+			nodes, err := (&Cluster{System: system}).Balance(t.Context())
 			if !strings.HasPrefix(fmt.Sprint(err), c.want) || time.Since(began) > 3*ChangeTimeout {
 				t.Errorf("%s: %v after %v", name, err, time.Since(began))
 			}

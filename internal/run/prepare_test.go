@@ -55,7 +55,7 @@ func TestInterruptEndsThePreparation(t *testing.T) {
 			Name: "interruptible",
 			Open: func(context.Context, []string) (loadgen.System, error) {
 				sys.call("open")
-				return sys, nil
+				return loadgen.Declare(sys, loadgen.Capabilities{Storage: loadgen.Storage{Reserver: sys}}), nil
 			},
 			Purge: func(context.Context, loadgen.System) error {
 				sys.call("purge")

@@ -1,7 +1,6 @@
 package run
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -13,11 +12,7 @@ import (
 )
 
 // limited is a system that can change its members, and has at most five voters.
-type limited struct{ loadgen.System }
-
-func (limited) ChangeMembers(context.Context, loadgen.Change, int) error { return nil }
-
-func (limited) MaxVoters() int { return 5 }
+var limited = loadgen.Declare(nil, loadgen.Capabilities{Membership: loadgen.Membership{Reconfigurer: struct{ loadgen.Reconfigurer }{}, MaxVoters: 5}})
 
 func TestScriptIsRefusedBeforeTheRun(t *testing.T) {
 	for name, tc := range map[string]struct {
@@ -44,7 +39,7 @@ func TestScriptIsRefusedBeforeTheRun(t *testing.T) {
 				nodes[i].Node = i + 1
 			}
 			nodes[0].Voters = cluster.Numbers(nodes)
-			err = checkSteps(steps, 0, "rig", limited{}, nodes, faultrun.NewRoster(cluster.Numbers(nodes), []int{tc.members + 1, tc.members + 2}))
+			err = checkSteps(steps, 0, "rig", limited, nodes, faultrun.NewRoster(cluster.Numbers(nodes), []int{tc.members + 1, tc.members + 2}))
 			if (err == nil) != (tc.want == "") || !strings.Contains(fmt.Sprint(err), tc.want) {
 				t.Errorf("got %v, expected %q", err, tc.want)
 			}

@@ -32,7 +32,6 @@ func (l *lagging) Status(context.Context) []loadgen.NodeStatus {
 // reporting has its status among its own signals.
 type reporting struct{ *lagging }
 
-func (reporting) ObservesStatus()                                 {}
 func (r reporting) Poll(ctx context.Context) []loadgen.NodeStatus { return r.Status(ctx) }
 func (r reporting) Observe(ctx context.Context) ([]signals.Sample, []string) {
 	return observe.Status(r).Observe(ctx)
@@ -60,7 +59,8 @@ func TestObservationSharesThePolls(t *testing.T) {
 			l := &lagging{began: time.Now()}
 			var sys loadgen.System = l
 			if own {
-				sys = reporting{l}
+				own := reporting{l}
+				sys = loadgen.Declare(own, loadgen.Capabilities{Observation: loadgen.Observation{Poller: own, Observe: own.Observe, ObservesStatus: true}})
 			}
 			nodes := observeTenSeconds(t, sys).Cluster.Nodes
 			// Before the run, at both ends of the window, and after each second.

@@ -82,7 +82,7 @@ func product() loadgen.Product {
 			if f.stuck > 0 {
 				f.lead = f.stuck
 			}
-			return f, nil
+			return loadgen.Declare(f, loadgen.Capabilities{PrimingRequests: f.PrimingRequests}), nil
 		},
 	}
 }

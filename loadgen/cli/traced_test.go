@@ -41,7 +41,11 @@ func tracedMain() {
 	p.Open = func(ctx context.Context, hosts []string) (_ loadgen.System, err error) {
 		t.event("open")
 		t.System, err = open(ctx, hosts)
-		return t, err
+		return loadgen.Declare(t, loadgen.Capabilities{
+			Safety:      loadgen.Safety{Inspector: t, ArchiveWrites: t.ArchiveWrites, Audit: t.Audit},
+			Observation: loadgen.Observation{Observe: t.Observe},
+			Storage:     loadgen.Storage{Reserver: t, LogGrower: t},
+		}), err
 	}
 	p.Discover = func(context.Context, []string, func(string)) ([]string, error) {
 		t.event("discover")
@@ -142,7 +146,8 @@ func (t *traced) TransferLeader(ctx context.Context, node int) error {
 func (t *traced) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	t.event("dial")
 	c, err := t.System.Dial(w)
-	return pinnable{c, t}, err
+	own := pinnable{c, t}
+	return loadgen.DeclareClient(own, loadgen.ClientCapabilities{Pinner: own}), err
 }
 
 type pinnable struct {

@@ -6,6 +6,7 @@ import (
 
 	"raftrig/internal/fault"
 	"raftrig/internal/fault/liveness"
+	"raftrig/loadgen"
 	"raftrig/record"
 )
 
@@ -30,6 +31,24 @@ func TestStepAsEvidence(t *testing.T) {
 		m.Nodes, m.BegunAtS = []int{1}, [2]float64{1, 2}
 		if got, ok := m.asEvidence(0); !ok || got.From != s || got.To != c.until || got.Certain.To != c.certain {
 			t.Errorf("%s: %+v, %t", name, got, ok)
+		}
+	}
+}
+
+// The liveness check would blame a product without pre-vote for the elections that its followers cause.
+func TestCapabilitiesReachTheEvidence(t *testing.T) {
+	for name, c := range map[string]struct {
+		can                   loadgen.Capabilities
+		noPreVote, unmodified bool
+	}{
+		"nothing":      {loadgen.Capabilities{}, false, true},
+		"pre-vote":     {loadgen.Capabilities{PreVote: new(true)}, false, true},
+		"no pre-vote":  {loadgen.Capabilities{PreVote: new(false)}, true, true},
+		"an inspector": {loadgen.Capabilities{Safety: loadgen.Safety{Inspector: struct{ loadgen.Inspector }{}}}, false, false},
+	} {
+		e := New(Options{System: loadgen.Declare(nil, c.can), Nodes: 3}).evidence.complete(new(record.Run), new(loadgen.Result))
+		if e.NoPreVote != c.noPreVote || e.Unmodified != c.unmodified {
+			t.Errorf("%s: got NoPreVote %v and Unmodified %v, want %v and %v", name, e.NoPreVote, e.Unmodified, c.noPreVote, c.unmodified)
 		}
 	}
 }

@@ -15,10 +15,13 @@ type slow struct {
 	held   []uint32
 }
 
-func (s *slow) Dial(loadgen.Wiring) (loadgen.Client, error) { return s, nil }
-func (s *slow) Close() error                                { return nil }
-func (s *slow) Ready() bool                                 { return true }
-func (s *slow) LeaderFor(uint64) int                        { return s.leader }
+func (s *slow) Dial(loadgen.Wiring) (loadgen.Client, error) {
+	return loadgen.DeclareClient(s, loadgen.ClientCapabilities{GroupRouter: s}), nil
+}
+
+func (s *slow) Close() error         { return nil }
+func (s *slow) Ready() bool          { return true }
+func (s *slow) LeaderFor(uint64) int { return s.leader }
 
 func (s *slow) Submit(id uint32, _ loadgen.Operation) bool {
 	s.held = append(s.held, id)

@@ -53,7 +53,7 @@ func TestFinalValuesAreCheckedAfterCompaction(t *testing.T) {
 					nodes[i].Applied = last - 100
 				}
 			}
-			if r := Check(t.Context(), c, writes(), newRun(), Options{}); r.History.Result != want || r.Writes.Result != record.NotChecked {
+			if r := Check(t.Context(), declared(c), writes(), newRun(), Options{}); r.History.Result != want || r.Writes.Result != record.NotChecked {
 				t.Errorf("final value %d: %+v", last, r)
 			}
 		})

@@ -32,9 +32,9 @@ type localStore struct {
 func (s *localStore) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	c := &localClient{plainClient{w: w}, s}
 	if s.noPin {
-		return struct{ loadgen.Client }{c}, nil
+		return loadgen.DeclareClient(c, loadgen.ClientCapabilities{}), nil
 	}
-	return c, nil
+	return loadgen.DeclareClient(c, loadgen.ClientCapabilities{Pinner: c}), nil
 }
 
 type localClient struct {

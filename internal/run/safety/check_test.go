@@ -63,6 +63,15 @@ func (c *double) Values(_ context.Context, node int, keys []uint64) ([]uint64, u
 	return []uint64{most}, most - 100, err
 }
 
+type inspectable interface {
+	loadgen.System
+	loadgen.Inspector
+}
+
+func declared(s inspectable) loadgen.System {
+	return loadgen.Declare(s, loadgen.Capabilities{Safety: loadgen.Safety{Inspector: s}})
+}
+
 func TestCheck(t *testing.T) {
 	newLeader := func(_ int, nodes []loadgen.NodeStatus) {
 		for i := range nodes {
@@ -127,7 +136,7 @@ func TestCheck(t *testing.T) {
 				if tc.reads {
 					h.Ops = append(h.Ops, history.Op{Kind: history.Read, Call: 120, Return: 121, Value: 109})
 				}
-				if p := Check(t.Context(), &tc.double, h, newRun(), Options{}); p.State != tc.state || !strings.Contains(p.Text, tc.text) {
+				if p := Check(t.Context(), declared(&tc.double), h, newRun(), Options{}); p.State != tc.state || !strings.Contains(p.Text, tc.text) {
 					t.Errorf("%+v, want %s: %s", p, tc.state, tc.text)
 				}
 			})
@@ -145,7 +154,7 @@ func TestCheckAfterReplacement(t *testing.T) {
 			}
 			run := newRun()
 			run.Cluster.Nodes, run.Cluster.Joined = []record.Node{{ID: 1}, {ID: 2}}, []record.Node{{ID: 3}}
-			r := Check(t.Context(), c, writes(), run, Options{Members: []int{1, 3}})
+			r := Check(t.Context(), declared(c), writes(), run, Options{Members: []int{1, 3}})
 			if !strings.Contains("^"+r.Text, want) || len(r.Behind) > 0 || (r.State == record.Held) != (has == 110) {
 				t.Errorf("%+v", r)
 			}
@@ -174,7 +183,7 @@ func newRun() *record.Run { return &record.Run{Cluster: record.Cluster{TermBefor
 func TestDisorderIsAViolation(t *testing.T) {
 	h := writes()
 	h.Disorder = "place 50 after place 99"
-	if p := Check(t.Context(), new(double), h, newRun(), Options{}); p.State != record.Violated || p.Text != h.Disorder || p.Writes.Result != record.Passed {
+	if p := Check(t.Context(), declared(new(double)), h, newRun(), Options{}); p.State != record.Violated || p.Text != h.Disorder || p.Writes.Result != record.Passed {
 		t.Errorf("%+v", p)
 	}
 }
@@ -187,7 +196,7 @@ func TestLaggingNode(t *testing.T) {
 			last:   func(node, _ int) (uint64, error) { return map[int]uint64{1: 110, 2: 110, 3: 104}[node], nil },
 		}
 		run := newRun()
-		r := Check(t.Context(), c, writes(), run, Options{})
+		r := Check(t.Context(), declared(c), writes(), run, Options{})
 		const want = "node 3 is stuck at index 4 while the leader is at 10, and has not applied 5 of 9 acknowledged writes"
 		if len(r.Behind) != 1 || r.Behind[3] != want || r.Writes.Result != record.NotChecked || r.Replicas.Result != record.NotChecked {
 			t.Errorf("%+v", r)
@@ -226,7 +235,7 @@ func TestCheckDoesNotWaitInVain(t *testing.T) {
 					h.Ops = append(h.Ops, history.Op{Kind: history.Read, Call: 120, Return: 121, Value: 103, Node: 2})
 					h.Probe.Consistency = "lease"
 				}
-				p := Check(t.Context(), &tc.double, h, run, Options{})
+				p := Check(t.Context(), declared(&tc.double), h, run, Options{})
 				if p.State != tc.state || !strings.Contains(p.Text, tc.text) || time.Since(began) > tc.limit {
 					t.Errorf("after %v: %+v", time.Since(began), p)
 				}
@@ -245,13 +254,14 @@ func TestBusyExistingCluster(t *testing.T) {
 		}}
 		run := newRun()
 		run.Cluster.Foreign = true
-		if r := Check(t.Context(), c, writes(), run, Options{Inspect: true}); r.Writes.Result != record.Passed || len(r.Behind) > 0 || c.asked != 2 {
+		if r := Check(t.Context(), declared(c), writes(), run, Options{Inspect: true}); r.Writes.Result != record.Passed || len(r.Behind) > 0 || c.asked != 2 {
 			t.Errorf("%+v after %d polls", r, c.asked)
 		}
 	})
 }
 
-// hashing is a cluster whose third node holds the same writes in another order.
+// hashing is a cluster whose third node holds the same writes in another order. It has no declaration,
+// so its test also shows that methods alone get a system its checks.
 type hashing struct{ double }
 
 func (*hashing) Hash(node int) (hash, position uint64) { return uint64(node / 3), 10 }
@@ -279,7 +289,7 @@ func TestViolationSurvivesALaterError(t *testing.T) {
 		}}
 	}
 	for name, tc := range map[string]struct {
-		sys  loadgen.System
+		sys  inspectable
 		text string
 	}{
 		"error":       {new(then(105, errors.New("too large"))), "node 1 lacks 4 of 9"},
@@ -287,7 +297,7 @@ func TestViolationSurvivesALaterError(t *testing.T) {
 		"final value": {&wrongValue{then(110, errors.New("too large"))}, "key 0"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			if r := Check(t.Context(), tc.sys, writes(), newRun(), Options{}); r.State != record.Violated || !strings.Contains(r.Text, tc.text) {
+			if r := Check(t.Context(), declared(tc.sys), writes(), newRun(), Options{}); r.State != record.Violated || !strings.Contains(r.Text, tc.text) {
 				t.Errorf("%s: %+v", name, r)
 			}
 		})
@@ -319,7 +329,7 @@ func TestSilentNode(t *testing.T) {
 			run := newRun()
 			tc.was.ID = 3
 			run.Cluster.Nodes = []record.Node{{ID: 1}, {ID: 2}, tc.was}
-			r := Check(t.Context(), c, writes(), run, Options{})
+			r := Check(t.Context(), declared(c), writes(), run, Options{})
 			for _, p := range []record.Property{r.Writes, r.Replicas} {
 				if p.Result != tc.result || strings.Contains(p.Text, "node 3 did not respond") != (name != "slow") || (r.Behind[3] != "") != tc.invalid {
 					t.Errorf("%s: %+v", name, r)
@@ -337,7 +347,7 @@ func TestExcuse(t *testing.T) {
 	for from, want := range map[time.Duration]string{105: record.Unchecked, 121: record.Unchecked, 130: record.Violated} {
 		h := writes()
 		h.Ops = append(h.Ops, history.Op{Kind: history.Read, Call: 120, Return: 125, Value: 103})
-		p := Check(t.Context(), new(double), h, newRun(), Options{}).Proof
+		p := Check(t.Context(), declared(new(double)), h, newRun(), Options{}).Proof
 		if Excuse(&p, h, from, "logs lost"); p.State != want || (p.History.Result == record.Failed) != (want == record.Violated) {
 			t.Errorf("from %v: %+v", from, p)
 		}
@@ -350,7 +360,7 @@ func TestNoAcknowledgedWriteIsNoPass(t *testing.T) {
 		h := writes()
 		h.Ops, h.Acked = nil, requests.Set{}
 		empty := &double{last: func(int, int) (uint64, error) { return 0, nil }}
-		if p := Check(t.Context(), empty, h, newRun(), Options{}); p.Writes != notChecked("no write was acknowledged") {
+		if p := Check(t.Context(), declared(empty), h, newRun(), Options{}); p.Writes != notChecked("no write was acknowledged") {
 			t.Errorf("%+v", p)
 		}
 	})

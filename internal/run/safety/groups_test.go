@@ -32,7 +32,7 @@ func TestCheckNamesTheGroup(t *testing.T) {
 			}}
 			run := newRun()
 			run.Knobs.Groups, run.Cluster.TermBefore = 50, 50*5
-			if p := Check(t.Context(), sys, writes(), run, Options{}); p.State != c.state || !strings.Contains(p.Text, c.text) {
+			if p := Check(t.Context(), declared(sys), writes(), run, Options{}); p.State != c.state || !strings.Contains(p.Text, c.text) {
 				t.Errorf("%s: %s: %s, want %s: %s", name, p.State, p.Text, c.state, c.text)
 			}
 		})

@@ -30,7 +30,7 @@ func TestFollowerThatAdvancesIsNotStuck(t *testing.T) {
 				n[2].Applied = min(leader, uint64(x.rate*min(time.Since(began), x.stops).Seconds()+0.5))
 			}}
 			run.Rig.Interrupted = x.interrupted
-			r := Check(t.Context(), c, writes(), run, Options{})
+			r := Check(t.Context(), declared(c), writes(), run, Options{})
 			if caughtUp := x.want == ""; !strings.HasPrefix(r.Behind[3], x.want) || (r.Writes.Result == record.Passed) != caughtUp {
 				t.Errorf("%s: %+v", name, r)
 			}

@@ -30,7 +30,8 @@ type storeClient struct {
 }
 
 func (s *store) Dial(w loadgen.Wiring) (loadgen.Client, error) {
-	return &storeClient{store: s, w: w, waiting: map[uint32]loadgen.Operation{}}, nil
+	c := &storeClient{store: s, w: w, waiting: map[uint32]loadgen.Operation{}}
+	return loadgen.DeclareClient(c, loadgen.ClientCapabilities{Pinner: c}), nil
 }
 
 func (c *storeClient) Pin(node int) { c.node = node }

@@ -39,9 +39,9 @@ func (s *unmodified) Status(context.Context) []loadgen.NodeStatus {
 func (s *unmodified) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	c := &plainClient{s: s, w: w}
 	if s.noPin {
-		return struct{ loadgen.Client }{c}, nil
+		return loadgen.DeclareClient(c, loadgen.ClientCapabilities{}), nil
 	}
-	return c, nil
+	return loadgen.DeclareClient(c, loadgen.ClientCapabilities{Pinner: c}), nil
 }
 
 type plainClient struct {
@@ -212,10 +212,10 @@ func TestProbeAbortsOnAUsageError(t *testing.T) {
 	})
 }
 
-type declaresRefusals struct{ *unmodified }
-
-func (declaresRefusals) SelfTest(context.Context, loadgen.Config) error { return nil }
-func (declaresRefusals) FailedWriteRead() error                         { return loadgen.Usagef("HTTP_NOT_APPLIED") }
+func declaresRefusals(s *unmodified) loadgen.System {
+	blameUser := func() error { return loadgen.Usagef("HTTP_NOT_APPLIED") }
+	return loadgen.Declare(s, loadgen.Capabilities{Safety: loadgen.Safety{FailedWriteRead: blameUser}})
+}
 
 // A wrong claim that a write was refused is the user's mistake, but excuses no loss.
 func TestWrongRefusalIsNoViolation(t *testing.T) {
@@ -223,7 +223,7 @@ func TestWrongRefusalIsNoViolation(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			h := writes()
 			h.Last = 150
-			r := Check(t.Context(), declaresRefusals{&unmodified{values: map[uint64]uint64{0: value}}}, h, newRun(), Options{Levels: bothLevels})
+			r := Check(t.Context(), declaresRefusals(&unmodified{values: map[uint64]uint64{0: value}}), h, newRun(), Options{Levels: bothLevels})
 			if (r.Err != nil) != mistake || (r.State == record.Violated) == mistake {
 				t.Errorf("value %d: %+v", value, r)
 			}
