@@ -10,6 +10,7 @@ import (
 
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/option"
+	"raftrig/internal/option/spec"
 	"raftrig/internal/results"
 	"raftrig/internal/results/archive"
 	"raftrig/record"
@@ -75,9 +76,10 @@ func (v Volume) Highest() results.Value {
 // exist only on the host that measured it.
 func (v Volume) SearchOptions() []string {
 	r := results.Valid(v.Mode(record.ClosedLoop))[0]
-	options := append(r.Conditions.Options(), fmt.Sprint("SIZE=", r.Knobs.Size), fmt.Sprintf("WINDOW=%gs", 2*r.Knobs.MeasureS))
+	load := spec.Load{Size: spec.Is(int64(r.Knobs.Size))}
+	options := slices.Concat(r.Conditions.Options(), spec.Run{Load: load}.Options(), []string{option.WINDOW.Is(fmt.Sprintf("%gs", 2*r.Knobs.MeasureS))})
 	if r.Knobs.Keys > 0 {
-		options = append(options, fmt.Sprint("KEYS=", r.Knobs.Keys))
+		options = append(options, spec.Load{Keys: spec.Is(r.Knobs.Keys)}.String())
 	}
 	for _, v := range option.ParseVars(r.Cluster.Options) {
 		if o := option.Lookup(v.Name); o == nil || o.Type.Name != option.Path.Name {

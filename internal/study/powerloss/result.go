@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
@@ -24,6 +25,9 @@ type result struct {
 	Trials  []outcome   `json:"trials,omitempty"`
 	OneNode *outcome    `json:"one_node,omitempty"`
 	Quick   *quick.Note `json:"quick,omitempty"`
+
+	// variations are those of record.Run.Variations.
+	variations []string
 }
 
 // outcome of the power failures with one durability.
@@ -56,7 +60,11 @@ func (r *result) Document() render.Document {
 	if len(table) == 1 {
 		return nil
 	}
-	return render.Document{table, r.Quick.Lines(), render.Lines{"server: " + cmp.Or(r.Version, "unknown")}}
+	setting := render.Lines{"server: " + cmp.Or(r.Version, "unknown")}
+	if r.variations != nil {
+		setting = append(setting, "options: "+strings.Join(r.variations, " "))
+	}
+	return render.Document{table, r.Quick.Lines(), setting}
 }
 
 func (o outcome) String() string {

@@ -183,7 +183,7 @@ func (s *series) setting(n, leader int) outage.Round {
 // endRound waits for the nodes to restart, checks the round's run, and adds it to the total.
 // The first loss ends the series.
 func (s *series) endRound(ctx context.Context, r engine.Result) (last bool, err error) {
-	s.Version = cmp.Or(s.Version, r.Cluster.Versions[r.Product])
+	s.Version, s.variations = cmp.Or(s.Version, r.Cluster.Versions[r.Product]), r.Variations()
 	if s.restarted == nil {
 		return true, errors.New("the run ended before the power failure: raise MEASURE")
 	}
