@@ -150,7 +150,7 @@ func (l *Local) Log(i, tail int) ([]byte, error) {
 		return nil, err
 	}
 	var b bytes.Buffer
-	err = f.log(context.Background(), f.Nodes[0], tail, false, &b)
+	err = f.log(context.Background(), f.Nodes[0], tail, &b)
 	return b.Bytes(), err
 }
 

@@ -26,7 +26,7 @@ func (m maker) LogTail(ctx context.Context, node int) []string {
 
 func (m maker) lastLines(ctx context.Context, n inventory.Node, lines int) []string {
 	var log output.Tail
-	_ = m.log(ctx, n, lines, false, &log) // a part is better than nothing
+	_ = m.log(ctx, n, lines, &log) // a part is better than nothing
 	return output.LastLines(log.Bytes(), lines)
 }
 
@@ -67,7 +67,7 @@ func (m maker) RecentLogs(ctx context.Context, marks map[int]string) map[int][]s
 		}
 		argv := []string{"sh", "-c", recentLogs, "sh", "{dir}.log", marks[n.ID]}
 		var text []byte
-		_ = m.printLog(ctx, n, argv, false, output.WriterFunc(func(b []byte) (int, error) { // a part is better than nothing
+		_ = m.printLog(ctx, n, argv, output.WriterFunc(func(b []byte) (int, error) { // a part is better than nothing
 			if text = append(text, b...); len(text) > 2*recentBytes {
 				text = slices.Clone(text[len(text)-recentBytes:])
 			}

@@ -256,31 +256,27 @@ func ParseSignal(name string) (unix.Signal, error) {
 }
 
 // Logs writes the last tail lines of each node's log (all when negative), node
-// after node, each line behind "nodeN | ". With follow it writes what is added
-// to any of them, until the context ends; that is no error.
-func (f *Fleet) Logs(ctx context.Context, tail int, follow bool, w io.Writer) error {
-	var mu sync.Mutex
-	show := func(n inventory.Node) error {
-		p := output.NewPrefixer(w, &mu, n.Name())
-		return onNode(n.ID, errors.Join(f.log(ctx, n, tail, follow, p), p.Flush()))
-	}
-	if follow {
-		return errors.Join(parallel.Map(f.Nodes, show)...)
-	}
+// after node, each line behind "nodeN | ".
+func (f *Fleet) Logs(ctx context.Context, tail int, w io.Writer) error {
 	var errs []error
 	for _, n := range f.Nodes {
-		errs = append(errs, show(n))
+		p := output.NewPrefixer(w, new(sync.Mutex), n.Name())
+		errs = append(errs, onNode(n.ID, errors.Join(f.log(ctx, n, tail, p), p.Flush())))
 	}
 	return errors.Join(errs...)
 }
 
 // log writes one node's log without secrets.
-func (f *Fleet) log(ctx context.Context, n inventory.Node, tail int, follow bool, w io.Writer) error {
-	return f.printLog(ctx, n, tailOf(tail, follow), follow, w)
+func (f *Fleet) log(ctx context.Context, n inventory.Node, tail int, w io.Writer) error {
+	lines := strconv.Itoa(tail)
+	if tail < 0 {
+		lines = "+1"
+	}
+	return f.printLog(ctx, n, []string{"tail", "-n", lines, "{dir}.log"}, w)
 }
 
 // printLog runs a command that prints a node's log, and masks its secrets.
-func (f *Fleet) printLog(ctx context.Context, n inventory.Node, argv []string, follow bool, w io.Writer) error {
+func (f *Fleet) printLog(ctx context.Context, n inventory.Node, argv []string, w io.Writer) error {
 	_, launch, _ := f.inv.Reload() // without it, secrets are recognized by their names
 	if launch.Setup != nil {
 		secret.Learn(launch.Setup.Secrets...)
@@ -288,26 +284,10 @@ func (f *Fleet) printLog(ctx context.Context, n inventory.Node, argv []string, f
 	filtered := secret.ForServer(f.env.Environ(), slices.Concat(launch.Env, launch.Argv)).Writer(w)
 	r, err := f.do(ctx, n, wire.Request{Verb: "run", Command: wire.Command{Argv: argv}, Stdout: filtered})
 	err = cmp.Or(err, filtered.Close())
-	switch {
-	case follow && ctx.Err() != nil:
-		return nil
-	case err == nil && r.ExitStatus != 0:
+	if err == nil && r.ExitStatus != 0 {
 		return errors.New("no log: it was not started")
 	}
 	return err
-}
-
-// tailOf is the command for the end of a node's log. It goes on with the file
-// that a new start puts in its place.
-func tailOf(lines int, follow bool) []string {
-	argv := []string{"tail", "-n", strconv.Itoa(lines)}
-	if lines < 0 {
-		argv[2] = "+1"
-	}
-	if follow {
-		argv = append(argv, "-F")
-	}
-	return append(argv, "{dir}.log")
 }
 
 // Wait runs a command on the client's host whose end says that the cluster is

@@ -568,54 +568,27 @@ func TestLogs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = f.Logs(t.Context(), 1, false, io.Discard)
+	err = f.Logs(t.Context(), 1, io.Discard)
 	if list := NodeErrors(err); len(list) != 3 {
 		t.Fatalf("logs of nothing: %v", err)
 	}
 	mustStart(t, l)
 	await(t, l, "ready")
 	var b bytes.Buffer
-	if err := f.Logs(t.Context(), 1, false, &b); err != nil {
+	if err := f.Logs(t.Context(), 1, &b); err != nil {
 		t.Fatal(err)
 	}
 	if b.String() != "node1 | ready\nnode2 | ready\nnode3 | ready\n" {
 		t.Fatalf("%q", b.String())
 	}
 
-	// A new start keeps one old log, and who follows goes on with the new one.
-	two := f.Only(2)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	first := make(chan bool, 1)
-	var text strings.Builder
-	followed := make(chan error, 1)
-	go func() {
-		followed <- two.Logs(ctx, 1, true, writerFunc(func(b []byte) {
-			text.Write(b)
-			if strings.Count(text.String(), "ready") == 1 {
-				select {
-				case first <- true:
-				default:
-				}
-			}
-			if strings.Count(text.String(), "ready") == 2 {
-				cancel()
-			}
-		}))
-	}()
-	<-first
-	if err := l.Stop(2); err != nil {
-		t.Fatal(err)
-	}
+	// A new start keeps one old log.
 	l.Argv = append(l.Argv, "again")
-	if err := l.Start(2); err != nil {
+	if err := errors.Join(l.Stop(2), l.Start(2)); err != nil {
 		t.Fatal(err)
 	}
-	if err := <-followed; err != nil {
-		t.Fatal(err)
-	}
-	if got := text.String(); !strings.HasPrefix(got, "node2 | ready\nnode2 | node 2 again\n") || !strings.HasSuffix(got, "node2 | ready\n") {
-		t.Fatalf("followed %q", got)
+	if got, want := awaitLogs(t, f.Only(2), "ready"), "node2 | node 2 again\n"; !strings.HasPrefix(got, want) {
+		t.Fatalf("the new log is %q, want it to begin with %q", got, want)
 	}
 	old, err := os.ReadFile(filepath.Join(l.Dir, "node2.log.1"))
 	if err != nil || !strings.HasPrefix(string(old), "node 2\n") {

@@ -199,34 +199,24 @@ func await(t *testing.T, l *Local, want string, nodes ...int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	left := make(map[string]bool)
-	for _, n := range f.Nodes {
-		left[fmt.Sprintf("node%d", n.ID)] = true
-	}
-	w := writerFunc(func(b []byte) {
-		node, line, _ := strings.Cut(strings.TrimSuffix(string(b), "\n"), " | ")
-		if strings.HasSuffix(line, want) {
-			delete(left, node)
-			if len(left) == 0 {
-				cancel()
-			}
-		}
-	})
-	if err := f.Logs(ctx, -1, true, w); err != nil {
-		t.Fatal(err)
-	}
-	if len(left) > 0 {
-		t.Fatalf("no line %q in the logs of %v", want, left)
-	}
+	awaitLogs(t, f, want)
 }
 
-type writerFunc func([]byte)
-
-func (f writerFunc) Write(b []byte) (int, error) {
-	f(b)
-	return len(b), nil
+// awaitLogs returns the logs of all nodes once each has a line that ends with want.
+func awaitLogs(t *testing.T, f *Fleet, want string) string {
+	t.Helper()
+	var all strings.Builder
+	for _, n := range f.Nodes {
+		var log strings.Builder
+		if err := proc.UntilTimeout(t.Context(), time.Minute, func() bool {
+			log.Reset()
+			return f.Only(n.ID).Logs(t.Context(), -1, &log) == nil && strings.Contains(log.String(), want+"\n")
+		}); err != nil {
+			t.Fatalf("the log of node %d is %q, want a line %q", n.ID, &log, want)
+		}
+		all.WriteString(log.String())
+	}
+	return all.String()
 }
 
 // stranger starts a process, in a session of its own, that is no node.

@@ -138,22 +138,10 @@ func TestSSHLife(t *testing.T) {
 		t.Fatalf("second start: %v", err)
 	}
 
-	// Logs, followed until each node has said it all.
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
 	seen := make(map[string]string)
-	ready := 0
-	err = f.Logs(ctx, -1, true, writerFunc(func(b []byte) {
-		node, line, _ := strings.Cut(strings.TrimSuffix(string(b), "\n"), " | ")
-		seen[node] += line + "\n"
-		if line == "ready" {
-			if ready++; ready == 3 {
-				cancel()
-			}
-		}
-	}))
-	if err != nil {
-		t.Fatal(err)
+	for line := range strings.Lines(awaitLogs(t, f.Fleet, "ready")) {
+		node, text, _ := strings.Cut(line, " | ")
+		seen[node] += text
 	}
 	dir := filepath.Join(f.RemoteDir, "run/p/node2")
 	want := "it's 2 $HOME " + fleettest.Hosts[1] + ":7 " + strings.Join(fleettest.Hosts[:3], ",") + " " + dir + "\nin " + dir + "\nenv \nready\n"

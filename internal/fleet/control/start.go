@@ -178,7 +178,7 @@ func (t Target) awaitReady(ctx context.Context, c *cluster, nodes *fleet.Fleet, 
 	}
 	explained := ctx.Err() != nil || errors.As(err, new(exit.UsageError)) || fleet.NodeErrors(err) != nil
 	if !explained {
-		_ = nodes.Logs(ctx, failureLogLines, false, t.stderr())
+		_ = nodes.Logs(ctx, failureLogLines, t.stderr())
 	}
 	return err
 }

@@ -134,5 +134,5 @@ func (t Target) Logs(ctx context.Context, lines int) error {
 	if err != nil {
 		return err
 	}
-	return c.selection(c.members).Logs(ctx, lines, false, t.stdout())
+	return c.selection(c.members).Logs(ctx, lines, t.stdout())
 }

@@ -41,7 +41,7 @@ func (j job) inside(ctx context.Context) (answer string, err error) {
 	if err := c.start(ctx); err != nil {
 		return "", fmt.Errorf("starting the cluster: %w", err)
 	}
-	defer c.nodes.Logs(ctx, 20, false, os.Stderr)
+	defer c.nodes.Logs(ctx, 20, os.Stderr)
 	if d := j.Case.Disturbance; d.Kind != "" && d.For == 0 {
 		var undo func() error
 		if undo, err = c.inject(ctx, nil); err != nil {
