@@ -78,7 +78,7 @@ rig-moved-data ?= $(call rig-has-flag,data)
 rig-fields += $(call rig-field,moved-data,$(if $(rig-moved-data),1))
 rig-fields += $(call rig-field,ignored,$(rig-ignored))
 
-# What a start keeps for the client; see rig/declared.go.
+# What a start keeps for the client; see rig/setup.go.
 rig-fields += $(call rig-line,config,$(SERVER_CONFIG))
 rig-fields += $(call rig-line,describes-http,$(rig-http))
 rig-fields += $(call rig-line,declared-port,$(strip $(PORT)))

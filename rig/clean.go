@@ -1,100 +1,69 @@
 package rig
 
 import (
-	"errors"
-	"io/fs"
+	"context"
 	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 
 	"raftrig/internal/system/owned"
 )
 
-// cleanMemory removes what killed nodes have left in memory, and keeps their data.
-func (c *call) cleanMemory() error {
-	err := c.stopAll()
-	if left := c.desc.Server.Leftovers; err == nil && left != nil {
-		err = c.everywhere(append([]string{"rm", "-rf"}, left...)...)
-	}
-	sidecar, hasSidecar := c.sidecar()
-	if left := c.desc.Sidecar.Leftovers; err == nil && hasSidecar && left != nil {
-		err = sidecar.exec(c.ctx, c.Streams, append([]string{"rm", "-rf"}, left...)...)
-	}
-	return err
-}
-
-func (c *call) clean() error {
-	if err := c.cleanMemory(); err != nil {
+// cleanMemory stops the nodes and removes what killed ones have left in memory. It keeps their data.
+func (c ownCluster) cleanMemory(ctx context.Context, s Streams) error {
+	if err := c.stopAll(ctx, s); err != nil {
 		return err
 	}
-	if err := c.removeDisks(); err != nil {
-		return err
-	}
-	lines, err := c.remembered()
-	var folders, claimed []string
-	for _, line := range lines {
-		if folder, ok := strings.CutPrefix(line, ifMarked); ok {
-			claimed = append(claimed, folder)
-		} else {
-			folders = append(folders, line)
+	if leftovers := c.desc.Server.Leftovers; leftovers != nil {
+		if err := c.removeOnAllNodes(ctx, s, leftovers); err != nil {
+			return err
 		}
 	}
-	if err == nil && claimed != nil {
-		err = c.everywhere(owned.RemoveData(claimed...)...)
-	}
-	if err == nil {
-		err = c.everywhere(slices.Concat([]string{"rm", "-rf", "{dir}", "{dir}.lock", "{dir}.fault", "{dir}.config", "{dir}.setup", "{dir}.log", "{dir}.log.1", "{dir}.log.2"}, folders)...)
-	}
-	if err != nil {
+	return c.sidecar.removeLeftovers(ctx, s)
+}
+
+// clean stops the nodes and removes all that they have written.
+func (c ownCluster) clean(ctx context.Context, s Streams) error {
+	if err := c.cleanMemory(ctx, s); err != nil {
 		return err
 	}
-	if err := owned.RemoveRun(c.runFolder()); err != nil {
+	folder := c.product.runFolder()
+	if err := folder.unmountDisks(c.product.workspace.Root); err != nil {
 		return err
 	}
-	if others, _ := os.ReadDir(c.runFolder()); len(others) > 0 {
-		c.notef("run/%s stays, because raftrig did not create %q in it", c.Name, others[0].Name())
+	if err := c.removeData(ctx, s); err != nil {
+		return err
+	}
+	if err := owned.RemoveRun(string(folder)); err != nil {
+		return err
+	}
+	if others, _ := os.ReadDir(string(folder)); len(others) > 0 {
+		s.announcef(c.options, "run/%s stays, because raftrig did not create %q in it", c.product.name, others[0].Name())
 	}
 	return nil
 }
 
-func (c *call) runFolder() string { return filepath.Join(c.Root, "run", c.Name) }
-
-// checkRunFolder refuses a run folder of the user's. A hook of the Makefile may prepare it, though.
-func (c *call) checkRunFolder() error {
-	if c.hooked("start") || c.hooked("up") {
-		return nil
-	}
-	return owned.CheckRun(c.runFolder())
-}
-
-// ifMarked precedes a folder in the dataList that may have existed before. The others have a random
-// name, or are from a release that marked none.
-const ifMarked = "if marked: "
-
-// dataList is the file that lists data folders outside the run directory, for clean.
-func (c *call) dataList() string { return filepath.Join(c.runFolder(), "data") }
-
-func (c *call) remembered() ([]string, error) {
-	text, err := os.ReadFile(c.dataList())
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	return strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' }), err
-}
-
-func (c *call) lists(line string) bool {
-	lines, _ := c.remembered() // remember reports it
-	return slices.Contains(lines, line)
-}
-
-func (c *call) remember(folder string) error {
-	folders, err := c.remembered()
-	if err != nil || slices.Contains(folders, folder) {
+// removeData removes each node's folder with the files beside it, and its data in DATA_DIR.
+func (c ownCluster) removeData(ctx context.Context, s Streams) error {
+	external, err := c.product.runFolder().externalData()
+	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(c.dataList()), 0o755); err != nil {
-		return err
+	ours := []string{"{dir}", "{dir}.lock", "{dir}.fault", "{dir}.config", "{dir}.setup", "{dir}.log", "{dir}.log.1", "{dir}.log.2"}
+	var oursIfMarked []string
+	for _, data := range external {
+		if data.mayHaveExisted {
+			oursIfMarked = append(oursIfMarked, data.path)
+		} else {
+			ours = append(ours, data.path)
+		}
 	}
-	return os.WriteFile(c.dataList(), []byte(strings.Join(append(folders, folder), "\n")+"\n"), 0o644)
+	if oursIfMarked != nil {
+		if err := c.onAllNodes(ctx, s, owned.RemoveData(oursIfMarked...)); err != nil {
+			return err
+		}
+	}
+	return c.removeOnAllNodes(ctx, s, ours)
+}
+
+func (c ownCluster) removeOnAllNodes(ctx context.Context, s Streams, paths []string) error {
+	return c.onAllNodes(ctx, s, append([]string{"rm", "-rf"}, paths...))
 }

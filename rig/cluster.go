@@ -3,157 +3,80 @@ package rig
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"raftrig/internal/cluster"
 	"raftrig/internal/fleet"
 	"raftrig/internal/fleet/control"
 	"raftrig/internal/option"
+	"raftrig/internal/system/exit"
+	"raftrig/rig/internal/describe"
 )
 
-// push copies the programs to the hosts that lack them.
-func (c *call) push() error {
-	if err := c.pushTo(c.aside(), control.Selection(c.options.OrDefault(option.NODES)), c.desc.Server.Files...); err != nil {
-		return err
-	}
-	return c.pushTo(c.aside(), control.Clients, c.desc.Client.Files...)
+// ownCluster starts, stops and removes the nodes that raftrig runs for a product. This file has the
+// commands for running nodes; see also start.go and clean.go.
+type ownCluster struct {
+	product identity
+	desc    *describe.Description
+	options option.Set
+
+	hosts   hosts
+	pusher  pusher
+	client  client
+	sidecar sidecar
+	// stopAll carries out the command stop without NODES.
+	stopAll func(context.Context, Streams) error
 }
 
-func (c *call) pushTo(s Streams, nodes control.Selection, files ...string) error {
-	if err := c.checkLogin(); err != nil {
-		return err
-	}
-	key := append([]string{"push", string(nodes), c.options.Text(option.CLUSTER), c.options.Text(option.CLIENTS)}, files...)
-	_, err := c.once(strings.Join(key, "\x00"), func() (string, error) { return "", c.hosts().only(nodes).push(c.ctx, s, files) })
-	return err
+// selected returns the hosts of the nodes in NODES.
+func (c ownCluster) selected() hosts {
+	return c.hosts.only(control.Selection(c.options.Text(option.NODES)))
 }
 
-func (c *call) start() error {
-	if form := strings.Join(c.desc.Client.Form, " "); form != "" {
-		err := c.startThen(c.aside())
-		if err == nil && c.desc.HTTP {
-			c.printf("the nodes have started: up would also wait for a leader\n")
-		} else if err == nil {
-			c.printf("the nodes are not a cluster yet: run %s, or use up instead of start\n", form)
-		}
-		return err
-	}
-	ready := slices.Concat([]string{"leader"}, c.desc.Client.ClusterFlags, c.options.Args(option.NODES), []string{"-wait", "60s"})
-	if c.options.From().Int(option.LEADER) > 1 { // the run then needs no transfer
-		ready = append(ready, c.options.From().Args(option.LEADER)...)
-	}
-	return c.withNonVoters(func(s Streams) error { return c.startThen(s, ready...) })
+func (c ownCluster) onAllNodes(ctx context.Context, s Streams, argv []string) error {
+	return c.hosts.only(control.AllNodes).exec(ctx, s, argv...)
 }
 
-func (c *call) up() error {
-	if c.desc.Client.Form == nil {
-		return nil
+// push copies the servers and the client to the hosts that lack them.
+func (c ownCluster) push(ctx context.Context, s Streams) error {
+	nodes := control.Selection(c.options.OrDefault(option.NODES))
+	if err := c.pusher.push(ctx, s.aside(), nodes, c.desc.Server.Files...); err != nil {
+		return err
 	}
-	return c.withNonVoters(func(s Streams) error {
-		return c.startThen(s, slices.Concat(c.desc.Client.Form, []string{"-hosts", "{peers}"}, c.desc.Client.Flags)...)
-	})
+	return c.client.push(ctx, s.aside())
 }
 
-// startThen starts the nodes and runs a verb of the client that returns when they are
-// ready. If either fails, fleet stops what it has started.
-func (c *call) startThen(s Streams, ready ...string) error {
-	if _, err := c.template(); err != nil {
-		return err
-	}
-	if err := c.refuseUntaken(); err != nil {
-		return err
-	}
-	if c.line().Int(option.SPARES) != 0 {
-		if err := c.changesMembers(); err != nil {
-			return err
-		}
-	}
-	if err := c.Supports(c.ctx); err != nil {
-		return err
-	}
-	if why := c.desc.Missing; why != "" {
-		return fmt.Errorf("no %s server: %s", c.Name, why)
-	}
-	if why := cmp.Or(c.LacksMemory(c.ctx), c.LacksRoomForGroups(c.ctx)); why != "" {
-		return fmt.Errorf("the nodes cannot start: %s", why)
-	}
-	setup, err := c.setup()
-	if err != nil {
-		return err
-	}
-	server, err := c.prepareData()
-	if err == nil {
-		err = c.startBeside()
-	}
-	if err != nil {
-		return err
-	}
-	c.warnOfIgnored()
-	if note := c.desc.Server.StartNote; note != "" {
-		c.note("%s", note)
-	}
-	data := c.dataOf(server)
-	if setup != nil {
-		server = c.takeEnvironment(server, setup)
-	}
-	return c.nodes().start(c.ctx, s, c.desc.Server.StartFlags, func(r *control.StartRequest) {
-		r.Command, r.Setup, r.Options = server, setup, c.serverOptions()
-		r.Data, r.Sidecar = cmp.Or(data, r.Data), cmp.Or(c.desc.Sidecar.Name, r.Sidecar)
-		if len(ready) > 0 {
-			r.Ready = append([]string{c.desc.Client.Program}, ready...)
-		}
-		// A node on empty data seldom fails once it has its port, and the wait for a leader notices that too.
-		if c.options.Has(fresh) && len(ready) > 0 && c.builtIn() {
-			r.Port = cmp.Or(c.desc.Server.Port, r.Port)
-		}
-		if c.lists(ifMarked+c.desc.Server.Data) && !c.options.Has(fresh) {
-			r.Claim = c.desc.Server.Data
-		}
-	})
-}
-
-// dataOf returns the data folder in a server's command, or "" if its log is in memory.
-func (c *call) dataOf(server []string) string {
-	suffix := c.line().Text(fresh)
-	data := c.desc.Server.Data + suffix
-	if c.managedData() == data || slices.ContainsFunc(server, func(word string) bool { return word == data || strings.HasSuffix(word, "="+data) }) {
-		return data
-	}
-	return ""
-}
-
-func (c *call) stop() error {
-	request := control.StopRequest{KeepSize: c.options.Has(again), Last: c.leaderLast()}
+func (c ownCluster) stop(ctx context.Context, s Streams) error {
+	request := control.StopRequest{KeepSize: c.options.Has(restarting), Last: c.leaderToStopLast(ctx)}
 	if !request.KeepSize && c.disposable() {
 		request.Grace = time.Second
 	}
-	err := c.nodes().stop(c.ctx, c.Streams, request)
+	err := c.selected().stop(ctx, s, request)
 	if !c.options.Has(option.NODES) { // otherwise the remaining nodes need it
-		err = cmp.Or(err, c.stopBeside())
+		err = cmp.Or(err, c.sidecar.stop(ctx, s))
 	}
 	if after := c.desc.Server.AfterStop; err == nil && after != nil {
-		err = c.hosts().only(control.Selection(c.options.OrDefault(option.NODES))).exec(c.ctx, c.Streams, after...)
+		err = c.hosts.only(control.Selection(c.options.OrDefault(option.NODES))).exec(ctx, s, after...)
 	}
 	return err
 }
 
-// leaderLast returns the leader if it must stop after its followers, because it would otherwise try for
-// seconds to hand over to nodes that are ending. It is 0 if not, or if the cluster names no leader in time.
-func (c *call) leaderLast() int {
-	if !c.desc.Server.HandsOver || c.existing() || c.options.Has(option.NODES) || len(c.liveNodes()) < 2 {
+// leaderToStopLast returns the leader if it must stop after its followers, because it would otherwise try
+// for seconds to hand over to nodes that are ending. It is 0 if not, or if the cluster names no leader in time.
+func (c ownCluster) leaderToStopLast(ctx context.Context) int {
+	if !c.desc.Server.HandsOver || existingCluster(c.options) || c.options.Has(option.NODES) || len(c.hosts.liveNodes(ctx)) < 2 {
 		return 0
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, cluster.AskTimeout)
+	ctx, cancel := context.WithTimeout(ctx, cluster.AskTimeout)
 	defer cancel()
-	probe := *c
-	probe.ctx = ctx
-	for _, n := range probe.answers() {
-		if n.Leads {
-			return n.Node
+	for _, reply := range c.client.askNodes(ctx) {
+		if reply.Leads {
+			return reply.Node
 		}
 	}
 	return 0
@@ -161,114 +84,105 @@ func (c *call) leaderLast() int {
 
 // disposable reports whether a stop need not wait for a clean shutdown, because all that the nodes
 // leave is removed next. A user's own server may have more to clean up.
-func (c *call) disposable() bool {
-	suffix := c.line().Text(fresh)
-	return suffix != "" && !c.options.Has(option.NODES) && c.uses == nil && c.desc.Server.Leftovers == nil
+func (c ownCluster) disposable() bool {
+	return freshSuffixOf(c.options) != "" && !c.options.Has(option.NODES) && c.product.uses == nil && c.desc.Server.Leftovers == nil
 }
 
-// stopAll ignores NODES.
-func (c *call) stopAll() error {
-	p, err := c.With("NODES=")
-	if err != nil {
-		return err
-	}
-	return p.Step(c.ctx, c.aside(), "stop")
-}
-
-// sidecar returns the hosts of the process that the product keeps beside its clients, if it has one.
-func (c *call) sidecar() (_ hosts, ok bool) {
-	return c.hosts().of(c.desc.Sidecar.Name).only(control.Clients), c.desc.Sidecar.Name != ""
-}
-
-func (c *call) startBeside() error {
-	sidecar, ok := c.sidecar()
-	if !ok {
-		return nil
-	}
-	return sidecar.start(c.ctx, c.quiet(), nil, func(r *control.StartRequest) { r.Command = c.desc.Sidecar.Command })
-}
-
-func (c *call) stopBeside() error {
-	sidecar, ok := c.sidecar()
-	if !ok {
-		return nil
-	}
-	return sidecar.stop(c.ctx, c.quiet(), control.StopRequest{})
-}
-
-// logLines is how many lines of each log are shown. A negative N shows all.
-func (c *call) logLines() int {
-	lines, _ := strconv.Atoi(c.options.OrDefault(option.N)) // the option's row has checked it
-	return lines
-}
-
-func (c *call) logsBeside() error {
-	sidecar, ok := c.sidecar()
-	if !ok {
-		return nil
-	}
-	c.printf("%s:\n", sidecar.product)
-	return sidecar.logs(c.ctx, c.Streams, c.logLines())
-}
-
-func (c *call) logs() error {
-	if !c.options.Has(option.NODES) {
-		if err := c.logsBeside(); err != nil {
-			return err
-		}
-	}
-	return c.nodes().logs(c.ctx, c.Streams, c.logLines())
-}
-
-func (c *call) signal() error {
-	return c.nodes().do(c.ctx, c.Streams, func(nodes control.Controller) error {
+func (c ownCluster) signal(ctx context.Context, s Streams) error {
+	return c.selected().do(ctx, s, func(nodes control.Controller) error {
 		sig, err := fleet.ParseSignal(c.options.Text(option.SIG))
 		if err != nil {
 			return UsageError{Err: err}
 		}
-		return nodes.Signal(c.ctx, sig)
+		return nodes.Signal(ctx, sig)
 	})
 }
 
-func (c *call) pull() error {
-	return c.hosts().of("").do(c.ctx, c.Streams, func(client control.Controller) error { return client.Pull(c.ctx, c.out()) })
+// logLines is how many lines of each log are shown. A negative N shows all.
+func logLines(options option.Set) int {
+	lines, _ := strconv.Atoi(options.OrDefault(option.N)) // the option's row has checked it
+	return lines
 }
 
-func (c *call) status() error {
-	if c.options.On(option.JSON) || c.Result != nil {
-		return c.answer("status", "-json")
+func (c ownCluster) logs(ctx context.Context, s Streams) error {
+	if !c.options.Has(option.NODES) {
+		if err := c.sidecar.logs(ctx, s, logLines(c.options)); err != nil {
+			return err
+		}
 	}
-	if !c.options.On(option.FOREIGN) && !c.existing() {
-		if err := c.pushTo(c.quiet(), control.AllNodes, c.Bin("fleet")); err != nil {
+	return c.selected().logs(ctx, s, logLines(c.options))
+}
+
+// status prints the nodes' processes, and then what the nodes say about themselves.
+func (c ownCluster) status(ctx context.Context, s Streams) error {
+	if c.options.On(option.JSON) || s.Result != nil {
+		return c.client.queryResult(ctx, s, "status", "-json")
+	}
+	if !c.options.On(option.FOREIGN) && !existingCluster(c.options) {
+		if err := c.pusher.pushAgent(ctx, s); err != nil {
 			return err
 		}
 		// Status 1 means that a node is down, which the client explains.
-		err := c.nodes().do(c.ctx, c.Streams, func(nodes control.Controller) error { return nodes.PrintStatus(c.ctx) })
+		err := c.selected().do(ctx, s, func(nodes control.Controller) error { return nodes.PrintStatus(ctx) })
 		if err != nil && err != ExitError(1) {
 			return err
 		}
 	}
-	return c.query("status")
+	return c.client.query(ctx, s, "status")
 }
 
-// query runs a verb of the client that is about the cluster.
-func (c *call) query(verb string, args ...string) error {
-	return c.onClient(slices.Concat([]string{verb}, c.desc.Client.ClusterFlags, args))
+// neverStarted reports whether there is certainly no cluster. In doubt, the run reports what is wrong.
+func (c ownCluster) neverStarted(ctx context.Context, s Streams) (bool, error) {
+	if nodes, ok := c.hosts.processes(ctx); !ok || slices.ContainsFunc(nodes, started) {
+		return false, nil
+	}
+	// Servers that were started by hand have no PID file, and may be paused or require a login. Client
+	// libraries such as gRPC keep only the kernel's words for a refused connection, and not its number.
+	mayListen := func(r nodeReply) bool { return !strings.Contains(r.Err, syscall.ECONNREFUSED.Error()) }
+	if replies := c.client.askNodes(ctx); len(replies) == 0 || slices.ContainsFunc(replies, mayListen) {
+		return false, nil
+	}
+	// A host with the agent of another release may not have answered.
+	if err := c.pusher.pushAgent(ctx, s); err != nil {
+		return false, err
+	}
+	nodes, _ := c.hosts.processes(ctx)
+	return len(nodes) > 0 && !slices.ContainsFunc(nodes, started), nil
 }
 
-// onClient runs the client on its host, to which it is pushed first. It then fetches the files
-// that the client has written to the paths in pull.
-func (c *call) onClient(args []string, pull ...string) error {
-	if err := c.pushTo(c.quiet(), control.Clients, c.desc.Client.Files...); err != nil {
-		return err
+// checkCurrent fails if a node runs a program that has been rebuilt since its start.
+func (c ownCluster) checkCurrent(ctx context.Context, s Streams) error {
+	if existingCluster(c.options) || c.options.Has(freshSuffix) { // a plan checks the build in each record
+		return nil
 	}
-	streams := c.Streams
-	if slices.Contains(args, resultFlag) {
-		streams = c.ToResult()
+	return c.hosts.do(ctx, s, func(nodes control.Controller) error { return nodes.CheckCurrent(ctx) })
+}
+
+// measuring commands take figures or verdicts from the running cluster.
+var measuring = append([]string{"client", "agree", "stall", "conformance"}, option.OnRunningCluster...)
+
+// checkRelease refuses to measure a running cluster that has another version than SERVER_VERSION.
+func (c ownCluster) checkRelease(ctx context.Context) error {
+	version, _ := option.Release(c.product.name, c.options.Text(option.SERVER_VERSION)) // the build reports a bad one
+	if version == "" || !slices.Contains(measuring, c.options.Command()) || existingCluster(c.options) || c.options.Has(freshSuffix) {
+		return nil
 	}
-	return c.hosts().client(c.ctx, streams, control.ClientRequest{
-		Command: append([]string{c.desc.Client.Program}, args...),
-		Pull:    pull,
-		Leased:  pull != nil && c.options.Has(fresh),
-	})
+	nodes, _ := c.hosts.processes(ctx)
+	want := serverFile(c.product.name, c.desc.Server.Command)
+	for _, n := range nodes {
+		if n.Alive() && serverFile(c.product.name, n.Argv) != want {
+			return exit.Usagef("%s: node %d runs another build: stop the cluster, and give the option to up", option.SERVER_VERSION.Is(version), n.Node)
+		}
+	}
+	return nil
+}
+
+// serverFile returns the name of the program or jar in a node's command, which has the version.
+func serverFile(product string, argv []string) string {
+	for _, word := range argv {
+		if name := filepath.Base(word); strings.HasPrefix(name, product+"-server") {
+			return name
+		}
+	}
+	return ""
 }

@@ -1,6 +1,7 @@
 package rig
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"path/filepath"
@@ -26,40 +27,56 @@ var configOptionRE = regexp.MustCompile(`[$\\]?\{([A-Z][A-Z0-9_]*)\}`)
 // active is the text without its lines of comments.
 func (t template) active() string { return launch.CommentRE.ReplaceAllString(t.text, "") }
 
+// uses reports whether the template has the placeholder {name} outside its comments.
 func (t template) uses(name string) bool {
 	return regexp.MustCompile(`(^|[^$\\])\{` + regexp.QuoteMeta(name) + `\}`).MatchString(launch.TrailingCommentRE.ReplaceAllString(t.active(), "$1"))
 }
 
-// configFile finds SERVER_CONFIG. A relative path counts from where it was written, and if it is
-// not there from the product's folder, which has the samples.
-func (c *call) configFile() string {
-	v, _ := option.Var{Name: option.SERVER_CONFIG.String(), Value: strings.TrimSpace(c.desc.Config.File)}.For(c.Name)
+// variables returns the options and make variables that the template's placeholders name.
+func (t template) variables() (names []string) {
+	for _, m := range configOptionRE.FindAllStringSubmatch(t.active(), -1) {
+		escaped := m[0][0] != '{'
+		if !escaped && !slices.Contains(names, m[1]) {
+			names = append(names, m[1])
+		}
+	}
+	return names
+}
+
+// configFile finds SERVER_CONFIG, or returns "" if the servers get none. A relative path counts from
+// where it was written, and if it is not there from the product's folder, which has the samples.
+func (d *described) configFile() string {
+	if !d.desc.TakesConfig() {
+		return ""
+	}
+	v, _ := option.Var{Name: option.SERVER_CONFIG.String(), Value: strings.TrimSpace(d.desc.Config.File)}.For(d.name)
 	if v.Value == "" || filepath.IsAbs(v.Value) {
 		return v.Value
 	}
 	from := option.Workdir()
-	switch c.options.Get(option.SERVER_CONFIG).Origin.Source {
+	switch d.options.Get(option.SERVER_CONFIG).Origin.Source {
 	case option.ProductMakefile:
-		from = c.Folder
+		from = d.folder
 	case option.EnvFile:
-		from = c.Root
+		from = d.workspace.Root
 	}
-	if !osfile.Exists(filepath.Join(from, v.Value)) && osfile.Exists(filepath.Join(c.Folder, v.Value)) {
-		from = c.Folder
+	if !osfile.Exists(filepath.Join(from, v.Value)) && osfile.Exists(filepath.Join(d.folder, v.Value)) {
+		from = d.folder
 	}
 	return filepath.Join(from, v.Value)
 }
 
-// template reads SERVER_CONFIG if the servers get it. It does so once, so that all clusters of a plan are alike.
-func (c *call) template() (template, error) {
-	if !c.desc.TakesConfig() {
+// readTemplate reads SERVER_CONFIG if the servers get it. The first text that it reads is kept,
+// so a command calls it only when it has to: a build may still write the file.
+func (d *described) readTemplate() (template, error) {
+	if !d.desc.TakesConfig() {
 		return template{}, nil
 	}
-	file := c.configFile()
+	file := d.configFile()
 	if file == "" {
-		return template{}, exit.Usagef("SERVER_CMD of %s has {config}, but no file is named: add SERVER_CONFIG ?= FILE to its Makefile", c.Name)
+		return template{}, exit.Usagef("SERVER_CMD of %s has {config}, but no file is named: add SERVER_CONFIG ?= FILE to its Makefile", d.name)
 	}
-	text, err := c.once("config\x00"+file, func() (string, error) {
+	text, err := d.describer.templates.do(file, func() (string, error) {
 		text, err := textfile.Read(file, 1<<20)
 		if failed, ok := errors.AsType[*fs.PathError](err); ok {
 			err = failed.Err
@@ -74,45 +91,29 @@ func (c *call) template() (template, error) {
 	return template{file, text}, nil
 }
 
-// optionsIn returns the values of the options and make variables that a template names. fleet
-// reports those that are missing.
-func (c *call) optionsIn(t template) (map[string]string, error) {
-	var names []string
-	for _, m := range configOptionRE.FindAllStringSubmatch(t.active(), -1) {
-		if m[0][0] == '{' && !slices.Contains(names, m[1]) {
-			names = append(names, m[1])
-		}
-	}
+// template is readTemplate for callers that leave its error to the start of the nodes.
+func (d *described) template() template {
+	t, _ := d.readTemplate()
+	return t
+}
+
+// variableValues asks make for the values of options and variables. It omits those that are unset.
+func (d *described) variableValues(ctx context.Context, names []string) (map[string]string, error) {
 	if names == nil {
 		return nil, nil
 	}
-	p, err := c.With("rig_asked=" + strings.Join(names, " "))
-	if err != nil {
-		return nil, err
-	}
-	d, err := p.describe(c.ctx)
+	asked, err := d.with(ctx, "rig_asked="+strings.Join(names, " "))
 	if err != nil {
 		return nil, err
 	}
 	values := map[string]string{}
-	for _, v := range c.vars { // make does not get them all
+	for _, v := range d.line.canonical { // make does not get them all
 		if slices.Contains(names, v.Name) {
 			values[v.Name] = v.Value
 		}
 	}
-	for _, v := range d.desc.Asked {
+	for _, v := range asked.desc.Asked {
 		values[v.Name] = strings.TrimSpace(v.Value)
 	}
 	return values, nil
-}
-
-// replacedByConfig lists the options that reach the servers only through a placeholder which their file lacks.
-func (c *call) replacedByConfig() (names []string) {
-	t, _ := c.template() // a start reports it
-	for _, placeholders := range c.desc.Config.Replaces {
-		if !slices.ContainsFunc(placeholders, t.uses) {
-			names = append(names, placeholders[0])
-		}
-	}
-	return names
 }

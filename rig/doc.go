@@ -17,11 +17,38 @@
 // Nothing is built between the runs of a plan. No shell interprets an option's value: recipes
 // pass it through quote, split or flag of mk/words.mk.
 //
+// # Parts
+//
+// A [Product] is an identity (its name and folder) and a commandLine. For each command, the
+// describer turns these into a described product: an immutable value with all options and with the
+// Makefile's description, which package describe has parsed into typed fields. An assembly creates
+// the parts that the command needs from that value, and the table in steps.go says what they do:
+//
+//	describer      asks make for descriptions, and keeps them until the next build
+//	builder        has make build each target once, and runs the Makefile's own targets
+//	hooks          finds the commands that the Makefile has changed
+//	serverOptions  knows which options reach the servers, and which a record lists
+//	nodeData       places the nodes' data folders in the servers' command
+//	setupWriter    collects the configuration and the declarations that each host gets
+//	hosts, pusher  make requests of the fleet, and copy programs to it
+//	ownCluster     starts, stops and removes the nodes and their sidecar
+//	runFolder      keeps facts about the cluster from one command to the next
+//	reserver       lets one command at a time run a temporary cluster
+//	freshCluster   is such a cluster, from its lease to its removal
+//	client         runs the product's client; knobReader selects its knobs
+//	planner        hands a series of runs to the [Product.Planner]
+//
+// Checks are functions without state: precheck.go has those that need no build, support.go those
+// of the product's capabilities, and start.go those that precede a start. The context and the
+// [Streams] are arguments, so no part is tied to one command's output or deadline.
+//
+// To read a further variable of a Makefile, print it in mk/describe.mk, and add a field to package describe.
+//
 // # Commands
 //
 //   - A failed or interrupted start stops what it has started.
 //   - A command holds a lease on each host of its own cluster, so that the nodes stop if it is
-//     killed. If the lease is killed too, the next command that takes the turn (turn.go) cleans up.
+//     killed. If the lease is killed too, the next command that takes the reservation cleans up.
 //   - Only a client on the user's command line starts a temporary cluster. A plan's runs never do.
 //   - A cluster keeps its size until stop, because another CLUSTER would address part of it.
 //   - Requests to the nodes are calls of internal/fleet/control, through the type hosts (fleet.go). For a

@@ -13,111 +13,65 @@ import (
 	"raftrig/record"
 )
 
-var durabilities = []string{record.Memory, record.Written, record.Synced}
+var allDurabilities = []string{record.Memory, record.Written, record.Synced}
 
-func (p *Product) builtIn() bool { return catalog.Find(p.Name).Class != "" }
-
-// describe returns what the Makefile says. Without DURABLE, a product that is not built in is
-// described with the first durability that it offers.
-func (p *Product) describe(ctx context.Context) (*description, error) {
-	d, err := p.askMakefile(ctx)
-	if err != nil {
-		return nil, err
+// candidateDurabilities are those that only the Makefile's UNSUPPORTED can still rule out.
+func candidateDurabilities(can catalog.Capabilities) []string {
+	if can.Durabilities != nil {
+		return can.Durabilities
 	}
-	c := &call{Product: p, description: d, ctx: ctx, options: p.optionsWith(d)}
-	c.learnSecretsOnce()
-	if p.builtIn() || d.desc.Capabilities.Durabilities == nil && d.desc.Capabilities.Unsupported == "" || c.options.Has(option.DURABLE) {
-		return d, nil
-	}
-	for _, durable := range c.candidates() {
-		if with := c.describeWith(durable); with != nil {
-			chosen := *with
-			chosen.defaultDurable = durable
-			return &chosen, nil
-		}
-	}
-	return d, ctx.Err()
+	return allDurabilities
 }
 
-// candidates are the durabilities that only UNSUPPORTED can still rule out.
-func (d *description) candidates() []string {
-	if declared := d.desc.Capabilities.Durabilities; declared != nil {
-		return declared
-	}
-	return durabilities
+// durability returns the one that new nodes get, or "" if nothing selects one.
+func (d *described) durability() string {
+	return cmp.Or(d.options.Text(option.DURABLE), d.defaultDurability)
 }
 
-// describeWith returns nil if UNSUPPORTED rules out a durability.
-func (c *call) describeWith(durable string) *description {
-	p, err := c.With("DURABLE=" + durable)
-	if err != nil {
+// offeredDurabilities returns the values that DURABLE may have, or nil if the servers do not take it.
+// A built-in product explains its exceptions when it starts.
+func (d *described) offeredDurabilities(ctx context.Context) []string {
+	if !newServerOptions(ctx, d).takes(option.DURABLE.String()) {
 		return nil
 	}
-	d, err := p.askMakefile(c.ctx)
-	if err != nil || d.desc.Capabilities.Unsupported != "" {
-		return nil
+	offered := slices.Clone(candidateDurabilities(d.desc.Capabilities))
+	if !d.refersTo("UNSUPPORTED") {
+		return offered
 	}
-	return d
-}
-
-// durable returns the durability that new nodes get, or "" if nothing selects one.
-func (c *call) durable() string { return cmp.Or(c.options.Text(option.DURABLE), c.defaultDurable) }
-
-// offered returns the values that DURABLE may have. A built-in product explains its exceptions
-// when it starts.
-func (c *call) offered() []string {
-	if !c.Takes(c.ctx, option.DURABLE.String()) {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(c.candidates()), func(durable string) bool {
-		return slices.Contains(c.uses, "UNSUPPORTED") && c.describeWith(durable) == nil
+	return slices.DeleteFunc(offered, func(durability string) bool {
+		_, supported := d.describer.askWithDurability(ctx, d.line, durability)
+		return !supported
 	})
 }
 
 // Durabilities returns those that a command may choose from, with the product's default first.
 // If DURABLE is set, that is the only one. It returns nil if they are unknown.
 func (p *Product) Durabilities(ctx context.Context) []string {
-	c, err := p.call(ctx, Streams{})
+	d, err := p.describe(ctx)
 	if err != nil {
 		return nil
 	}
-	offered := c.offered()
-	if offered != nil && c.options.Has(option.DURABLE) {
-		return []string{c.durable()}
+	offered := d.offeredDurabilities(ctx)
+	if offered != nil && d.options.Has(option.DURABLE) {
+		return []string{d.durability()}
 	}
 	return offered
 }
 
-// faultDurability returns the DURABLE that faults has to set, or "". It prefers a log on disk: a
-// node that loses its log also loses its vote, which Raft does not tolerate.
-func (c *call) faultDurability(preferred string) string {
-	offered := c.offered()
-	varies := c.searches() && slices.Contains(offered, record.Written) && slices.Contains(offered, record.Synced)
-	if c.options.Has(option.DURABLE) || varies {
-		return ""
-	}
-	for _, durable := range []string{preferred, record.Synced, record.Written, record.Memory} {
-		if slices.Contains(offered, durable) {
-			return durable
-		}
-	}
-	return ""
-}
-
 // checkDurability refuses a DURABLE that the product does not offer.
-func (c *call) checkDurability() error {
-	declared := c.desc.Capabilities.Durabilities
-	unknown := func(word string) bool { return !slices.Contains(durabilities, word) }
-	if c.desc.HTTP && declared == nil || slices.ContainsFunc(declared, unknown) {
-		return exit.Usagef("%s/Makefile: DURABILITIES must say what the server does before it acknowledges a write: set it to synced (fsync), written (no fsync) or memory", c.Folder)
+func checkDurability(ctx context.Context, d *described) error {
+	can, wanted := d.desc.Capabilities, d.durability()
+	unknown := func(word string) bool { return !slices.Contains(allDurabilities, word) }
+	if d.desc.HTTP && can.Durabilities == nil || slices.ContainsFunc(can.Durabilities, unknown) {
+		return exit.Usagef("%s/Makefile: DURABILITIES must say what the server does before it acknowledges a write: set it to synced (fsync), written (no fsync) or memory", d.folder)
 	}
-	if !c.options.Has(option.DURABLE) || c.desc.Capabilities.Unsupported == "" && slices.Contains(c.candidates(), c.durable()) {
+	if !d.options.Has(option.DURABLE) || can.Unsupported == "" && slices.Contains(candidateDurabilities(can), wanted) {
 		return nil
 	}
-	offered := c.offered()
-	if len(offered) == 0 || slices.Contains(offered, c.durable()) {
+	offered := d.offeredDurabilities(ctx)
+	if len(offered) == 0 || slices.Contains(offered, wanted) {
 		return nil
 	}
-	why := cmp.Or(c.desc.Capabilities.Unsupported, "it does not offer DURABLE="+c.durable())
-	return UsageError{Err: UnsupportedError{c.Name, fmt.Sprintf("%s: use DURABLE=%s", why, strings.Join(offered, " or "))}}
+	why := cmp.Or(can.Unsupported, "it does not offer DURABLE="+wanted)
+	return UsageError{Err: UnsupportedError{d.name, fmt.Sprintf("%s: use DURABLE=%s", why, strings.Join(offered, " or "))}}
 }

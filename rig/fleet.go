@@ -157,9 +157,9 @@ func (w Workspace) OnFleet(ctx context.Context, s Streams, options []string, nod
 // Fleet returns the controller of the product's nodes, which prints to s. It builds nothing, and
 // runs no hook of the Makefile.
 func (p *Product) Fleet(ctx context.Context, s Streams, nodes control.Selection) (control.Controller, error) {
-	c, err := p.call(ctx, s)
+	a, err := p.assemble(ctx, "")
 	if err != nil {
 		return nil, err
 	}
-	return control.Open(c.hosts().only(nodes).target(s)), nil
+	return control.Open(a.hosts().only(nodes).target(s)), nil
 }

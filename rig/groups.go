@@ -15,10 +15,11 @@ import (
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/option"
 	"raftrig/internal/text/plural"
+	"raftrig/rig/internal/describe"
 )
 
-// groups is the highest number of Raft groups that the options ask for.
-func (c *call) groups() int { return slices.Max(option.GroupCounts(c.options)) }
+// mostGroups is the highest number of Raft groups that the options ask for.
+func mostGroups(options option.Set) int { return slices.Max(option.GroupCounts(options)) }
 
 // GroupDesign returns how the product runs many Raft groups, and whether its library does that
 // itself instead of raftrig's adapter.
@@ -36,27 +37,6 @@ func (p *Product) LacksGroups(ctx context.Context) bool {
 	return err == nil && d.desc.Capabilities.MaxGroups <= 1
 }
 
-// supportsGroups refuses a number of groups that the product or the other options rule out.
-func (c *call) supportsGroups() error {
-	groups, why := c.groups(), ""
-	limit := c.desc.Capabilities.MaxGroups
-	switch {
-	case groups == 1:
-		return nil
-	case limit <= 1 && c.builtIn():
-		why = "it runs one Raft group per node: omit RAFT_GROUPS, or see docs/groups.md for the products that run more"
-	case limit <= 1:
-		why = "its Makefile does not declare MAX_GROUPS: omit RAFT_GROUPS, or see docs/groups.md"
-	case groups > limit:
-		why = fmt.Sprintf("it runs at most %d Raft groups per node: lower RAFT_GROUPS", limit)
-	case c.wantsNonVoters() || c.options.Int(option.SPARES) != 0 || c.Script(c.options).ChangesMembers():
-		why = "with RAFT_GROUPS, every node is a voter of every group: omit SPARES, NON_VOTERS and membership changes"
-	default:
-		return nil
-	}
-	return UsageError{Err: UnsupportedError{c.Name, why}}
-}
-
 // hostRoom is what a host has for its nodes.
 type hostRoom struct {
 	nodes              int
@@ -65,13 +45,20 @@ type hostRoom struct {
 
 // LacksRoomForGroups says why the nodes' hosts cannot hold the groups and what to do, or returns "".
 func (p *Product) LacksRoomForGroups(ctx context.Context) string {
-	c, err := p.call(ctx, Streams{})
-	if err != nil || c.groups() == 1 {
+	a, err := p.assemble(ctx, "")
+	if err != nil {
 		return ""
 	}
-	kib, files := int64(c.desc.Groups.MemoryKiB), int64(c.desc.Groups.OpenFiles)
-	for _, room := range c.hostRooms() {
-		if why := room.lacks(int64(c.groups()), kib<<10, files); why != "" {
+	return lacksRoomForGroups(ctx, a.described.desc.Groups, a.described.options, a.hosts())
+}
+
+func lacksRoomForGroups(ctx context.Context, cost describe.Groups, options option.Set, h hosts) string {
+	groups := mostGroups(options.For(""))
+	if groups == 1 {
+		return ""
+	}
+	for _, room := range hostRooms(ctx, h, overSSH(options)) {
+		if why := room.lacks(int64(groups), int64(cost.MemoryKiB)<<10, int64(cost.OpenFiles)); why != "" {
 			return why
 		}
 	}
@@ -99,20 +86,20 @@ const roomScript = `echo room "$(cat /proc/sys/kernel/random/boot_id)" "$(sed -n
 var roomRE = regexp.MustCompile(`room (\S+) (\d+) (\d+)`)
 
 // hostRooms omits hosts that do not answer, which the start reports, and is empty if nodes run already.
-func (c *call) hostRooms() map[string]hostRoom {
-	nodes, _ := c.processes()
+func hostRooms(ctx context.Context, h hosts, remote bool) map[string]hostRoom {
+	nodes, _ := h.processes(ctx)
 	if slices.ContainsFunc(nodes, started) { // they have taken their share
 		return nil
 	}
 	rooms := map[string]hostRoom{}
-	if !c.overSSH() {
+	if !remote {
 		var limit unix.Rlimit
 		_ = unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) // 0 is not checked
-		rooms[""] = hostRoom{cmp.Or(len(nodes), inventory.Default().Size()), cputime.ReadRoom(c.Name).MemoryBytes, int64(limit.Max)}
+		rooms[""] = hostRoom{cmp.Or(len(nodes), inventory.Default().Size()), cputime.ReadRoom(h.product).MemoryBytes, int64(limit.Max)}
 		return rooms
 	}
 	var out bytes.Buffer
-	_ = c.hosts().of("").exec(c.ctx, Streams{Stdout: &out}, "sh", "-c", roomScript)
+	_ = h.of("").exec(ctx, Streams{Stdout: &out}, "sh", "-c", roomScript)
 	for _, m := range roomRE.FindAllStringSubmatch(out.String(), -1) {
 		kib, _ := strconv.ParseInt(m[2], 10, 64)
 		files, _ := strconv.ParseInt(m[3], 10, 64)

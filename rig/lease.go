@@ -28,18 +28,6 @@ func (h hosts) takeLease(ctx context.Context, request control.LeaseRequest) (*le
 	return nil, fmt.Errorf("the %s cluster was not started: %w", h.product, err)
 }
 
-// lease takes one on the product's cluster. The hosts remove the folders at its end.
-func (c *call) lease(t *turn, folders []string) (*lease, error) {
-	return c.hosts().takeLease(c.ctx, control.LeaseRequest{
-		Sidecar:   c.desc.Sidecar.Name,
-		AfterStop: c.desc.Server.AfterStop,
-		Remove:    folders,
-		Marker:    c.frontendMarker(),
-		Pending:   c.turnFile(),
-		Lock:      t.addresses,
-	})
-}
-
 // outlast keeps the nodes for a program that uses them, in case this process is killed.
 func (l *lease) outlast(pid int) {
 	if l != nil {

@@ -6,31 +6,39 @@ import (
 	"slices"
 
 	"raftrig/internal/host/inventory"
+	"raftrig/internal/option"
 	"raftrig/internal/system/capability"
+	"raftrig/record"
 )
 
 // LacksMemory says why this host's /dev/shm has no room for a new cluster of the product and
 // what to do, or returns "". It does not check hosts that are reached over ssh.
 func (p *Product) LacksMemory(ctx context.Context) string {
-	c, err := p.call(ctx, Streams{})
-	if err != nil || c.overSSH() || c.lacksMemory(inventory.MaxNodes) == "" {
+	a, err := p.assemble(ctx, "")
+	if err != nil {
 		return ""
 	}
-	nodes, _ := c.processes()                // none before fleet is built
+	return lacksSharedMemory(ctx, a.described, a.hosts())
+}
+
+func lacksSharedMemory(ctx context.Context, d *described, h hosts) string {
+	lacks := func(d *described, nodes int) string {
+		return capability.SharedMemory(d.desc.Server.SharedMemory.MiB(nodes))(capability.Self)
+	}
+	if overSSH(d.options) || lacks(d, inventory.MaxNodes) == "" { // any cluster fits, so the hosts need not be asked
+		return ""
+	}
+	nodes, _ := h.processes(ctx)
 	if slices.ContainsFunc(nodes, started) { // they have taken their share
 		return ""
 	}
 	size := cmp.Or(len(nodes), inventory.Default().Size())
-	why := c.lacksMemory(size)
+	why := lacks(d, size)
 	if why == "" {
 		return ""
 	}
-	if onDisk := c.supported("DURABLE=written"); onDisk != nil && onDisk.lacksMemory(size) == "" {
+	if onDisk := supportedWith(ctx, d, option.DURABLE.Is(record.Written)); onDisk != nil && lacks(onDisk, size) == "" {
 		why += ", or use DURABLE=written"
 	}
 	return why
-}
-
-func (c *call) lacksMemory(nodes int) string {
-	return capability.SharedMemory(c.desc.Server.SharedMemory.MiB(nodes))(capability.Self)
 }

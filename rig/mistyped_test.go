@@ -66,11 +66,11 @@ func TestExamplesHaveNoMistypedLine(t *testing.T) {
 	checked := 0
 	for _, e := range entries {
 		if p, notProduct := (Workspace{Root: t.TempDir(), Home: home}).Product(filepath.Join(home, "example", e.Name())); notProduct == nil {
-			c, undescribed := p.call(t.Context(), Streams{})
+			d, undescribed := p.describe(t.Context())
 			if undescribed != nil {
 				t.Fatal(undescribed)
 			}
-			err, checked = errors.Join(err, c.checkLines()), checked+1
+			err, checked = errors.Join(err, checkMakefileLines(d.identity, d.desc, d.template)), checked+1
 		}
 	}
 	if err != nil || checked < 2 {

@@ -11,7 +11,6 @@ import (
 
 	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
-	"raftrig/internal/system/osfile"
 	"raftrig/internal/system/owned"
 	"raftrig/record"
 )
@@ -20,33 +19,32 @@ func readsRecord(command string) bool { return command == "verify" || command ==
 
 // checkPaths refuses a record that is missing, and a folder that cannot take a run's files.
 // The files of a client that is reached over ssh are on its host, and are not checked.
-func (c *call) checkPaths(command string) error {
-	if c.overSSH() {
+func checkPaths(product identity, options option.Set, out string) error {
+	command := options.Command()
+	if overSSH(options) {
 		return nil
 	}
-	if file := c.options.Text(option.RECORD); file != "" && readsRecord(command) {
-		if _, err := record.Read(c.fromRoot(file)); errors.Is(err, fs.ErrNotExist) {
+	if file := options.Text(option.RECORD); file != "" && readsRecord(command) {
+		if _, err := record.Read(product.fromRoot(file)); errors.Is(err, fs.ErrNotExist) {
 			return exit.Usagef("RECORD=%s: no such file: name a run's record, or omit it to use the latest", file)
 		}
 	}
 	if !makesRuns(command) {
 		return nil
 	}
-	if err := writable(c.fromRoot(c.out())); err != nil {
-		return exit.Usagef("OUT=%s: %v: name a folder that you can write to", c.out(), err)
+	if err := writable(product.fromRoot(out)); err != nil {
+		return exit.Usagef("OUT=%s: %v: name a folder that you can write to", out, err)
 	}
-	if prefix := c.options.Text(option.HDR_OUT); prefix != "" {
-		if err := writable(c.fromRoot(filepath.Dir(prefix))); err != nil {
+	if prefix := options.Text(option.HDR_OUT); prefix != "" {
+		if err := writable(product.fromRoot(filepath.Dir(prefix))); err != nil {
 			return exit.Usagef("HDR_OUT=%s: %v: name a file in a folder that you can write to", prefix, err)
 		}
-		if err := owned.CheckHistograms(c.fromRoot(prefix)); err != nil {
+		if err := owned.CheckHistograms(product.fromRoot(prefix)); err != nil {
 			return exit.Usagef("HDR_OUT=%s: %v", prefix, err)
 		}
 	}
 	return nil
 }
-
-func (c *call) fromRoot(path string) string { return osfile.From(c.Root, path) }
 
 // writable says why files could not be created in dir, which need not exist yet. It creates nothing.
 func writable(dir string) error {

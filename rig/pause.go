@@ -16,14 +16,14 @@ func (p *Product) Pause(ctx context.Context, node int, d time.Duration) (time.Du
 	if err != nil {
 		return 0, err
 	}
-	c, err := p.call(ctx, Streams{})
+	a, err := p.assemble(ctx, "")
 	if err != nil {
 		return 0, err
 	}
-	if c.hooked("signal") {
+	if hooksOf(a.described.desc).changes("signal") {
 		return p.pauseBySignals(ctx, d)
 	}
-	paused, err := c.nodes().silent().Pause(ctx, d)
+	paused, err := a.cluster().selected().silent().Pause(ctx, d)
 	if err != nil {
 		return 0, err
 	}

@@ -3,17 +3,16 @@ package rig
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
-	"raftrig/internal/fleet/control"
 	"raftrig/internal/option"
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/workload"
 	"raftrig/record"
+	"raftrig/rig/internal/describe"
 )
 
 // required is the option without which a command cannot run, with an example.
@@ -21,15 +20,6 @@ var required = map[string]struct {
 	key     option.Key
 	example string
 }{"signal": {option.SIG, "STOP"}, "transfer-leader": {option.TO, "2"}}
-
-// checkable returns the call of a command, or nil if a hook of the Makefile decides what it accepts.
-func (p *Product) checkable(ctx context.Context, s Streams, command string) (*call, error) {
-	c, err := p.callFor(ctx, s, command)
-	if err != nil || c.hooked(command) {
-		return nil, err
-	}
-	return c, nil
-}
 
 // Precheck returns the usage error that a command would end with, as far as that is known
 // without a build or a cluster. The error may name flags of the client.
@@ -39,33 +29,52 @@ func (p *Product) Precheck(ctx context.Context, command string) error {
 	if !needs && !starts && command != "conformance" && !makesRuns(command) && !readsRecord(command) {
 		return nil
 	}
-	c, err := p.callFor(ctx, Streams{}, command)
-	switch {
-	case err != nil:
+	d, err := p.describe(ctx)
+	if err != nil {
 		return err
-	case c.hooked(command):
-		return c.checkLines()
-	case needs && !c.options.Has(need.key):
+	}
+	d = d.forCommand(command)
+	switch {
+	case hooksOf(d.desc).changes(command): // the Makefile decides what it accepts
+		return checkMakefileLines(d.identity, d.desc, d.template)
+	case needs && !d.options.Has(need.key):
 		return exit.Usagef("%s is missing: %s requires it, as in %s", need.key, command, need.key.Is(need.example))
 	case command == "conformance":
-		err = c.checkConformance()
+		err = checkConformance(d.name, d.desc, d.options)
 	case command == "tune":
-		err = c.checkTuning()
+		err = newTuning(d).check(ctx)
 	}
 	if makesRuns(command) {
-		err = cmp.Or(c.supportsGroups(), err)
+		err = cmp.Or(supportsGroups(d), err)
 	}
-	if err := cmp.Or(err, c.checkCommand(), c.checkDescription(), c.checkPaths(command)); err != nil {
+	if err := cmp.Or(err, checkMakefile(d.identity, d.desc, d.template), checkPaths(d.identity, d.options, d.outFolder())); err != nil {
 		return err
 	}
 	// A Makefile may set knobs in the client's flags.
-	if slices.ContainsFunc(c.desc.Client.ClusterFlags, func(word string) bool {
+	if slices.ContainsFunc(d.desc.Client.ClusterFlags, func(word string) bool {
 		name, _, _ := strings.Cut(word, "=")
 		return strings.HasPrefix(name, "-") && option.IsKnob(strings.TrimLeft(name, "-"))
 	}) {
 		return nil
 	}
-	return c.located(PrecheckLoad(c.options))
+	return d.withOrigins(PrecheckLoad(d.options))
+}
+
+var errNotCommon = exit.Usagef("conformance tests the common front end of a library: give FRONTEND=common to up and to conformance")
+
+// checkConformance refuses a product or options to which the command conformance does not apply.
+func checkConformance(product string, desc *describe.Description, options option.Set) error {
+	switch {
+	case !desc.HTTP && desc.Capabilities.DefaultReads == "":
+		return exit.Usagef("conformance does not apply to %s, which has a client of its own: it tests only the common front end and HTTP descriptions", product)
+	case !desc.HTTP && desc.Capabilities.Frontend != record.Common:
+		return errNotCommon
+	case desc.HTTP && options.Has(option.RULES):
+		return exit.Usagef("RULES applies to the common front end only: omit it")
+	case desc.HTTP && existingCluster(options):
+		return exit.Usagef("conformance writes, so it tests only a cluster that up has started: omit ENDPOINTS")
+	}
+	return nil
 }
 
 // PrecheckCommand returns a usage error if a word is neither a command nor a target of the Makefile.
@@ -166,54 +175,43 @@ var ofProduct = []option.Key{option.FLAGS, option.SIZE, option.KEYS, option.KEY_
 // on the product or the size of its cluster. That builds the client, unless built is set, and
 // starts no node. A remote client is not asked, because it may not have been pushed yet.
 func (p *Product) PrecheckClient(ctx context.Context, s Streams, command string, built bool) error {
-	if !makesRuns(command) && command != "transfer-leader" || !slices.ContainsFunc(p.vars, func(v option.Var) bool {
+	if !makesRuns(command) && command != "transfer-leader" || !slices.ContainsFunc(p.line.canonical, func(v option.Var) bool {
 		return v.Value != "" && option.In(v.Name, ofProduct...)
 	}) {
 		return nil
 	}
-	c, err := p.checkable(ctx, s, command)
-	if c == nil || c.existing() || c.overSSH() {
+	a, err := p.assemble(ctx, command)
+	if err != nil {
 		return err
 	}
+	options := a.described.options
+	if hooksOf(a.described.desc).changes(command) || existingCluster(options) || overSSH(options) {
+		return nil
+	}
+	check := func(args []string) error { return a.client().check(ctx, args) }
 	if !built {
-		if err := c.build("programs"); err != nil {
+		if err := a.build(ctx, s, "programs"); err != nil {
 			return err
 		}
 	}
 	if command == "transfer-leader" {
-		if err := c.askCheck(c.options.Args(option.TO)); err != nil {
+		if err := check(options.Args(option.TO)); err != nil {
 			return UsageError{Err: err}
 		}
 		return nil
 	}
-	names, err := c.knobNames()
+	names, err := a.knobs().supported(ctx)
 	if err == nil {
-		_, err = c.knobs()
+		_, err = a.knobs().values(ctx)
 	}
 	if err != nil {
 		return err
 	}
-	options := c.options
 	for _, v := range option.ParseVars(loadKnobs(options, nil)) {
 		// faults adds spares for its script, and checks it against them.
 		if !slices.Contains(names, v.Name) || option.In(v.Name, option.FAULTS) && command == "faults" {
 			options = options.With(v.Name + "=")
 		}
 	}
-	return refusedLoad(options, c.askCheck)
-}
-
-// askCheck returns the client's refusal of arguments. Other failures are left to the command itself.
-func (c *call) askCheck(args []string) error {
-	check := func(s Streams, args ...string) error {
-		return c.hosts().client(c.ctx, s, control.ClientRequest{Command: append([]string{c.desc.Client.Program, "check"}, args...)})
-	}
-	var said Capture
-	err := check(said.Streams(nil), slices.Concat(c.desc.Client.ClusterFlags, args)...)
-	// If even its help fails, the refusal is fleet's.
-	if !errors.Is(err, ExitError(2)) || check(Streams{}, "-help") != nil {
-		return nil
-	}
-	_, reason, _ := strings.Cut(said.Message, ": ") // after the program's name
-	return errors.New(cmp.Or(reason, said.Message))
+	return refusedLoad(options, check)
 }

@@ -1,6 +1,7 @@
 package rig
 
 import (
+	"context"
 	"slices"
 
 	"raftrig/internal/option"
@@ -9,20 +10,14 @@ import (
 // searchOptions select a search of Prometheus.
 var searchOptions = []option.Key{option.PROMETHEUS, option.PROMETHEUS_HEADERS, option.SINCE, option.UNTIL, option.MATCH}
 
-// recalls reports whether diagnose was given one of them.
-func (c *call) recalls() bool {
-	return option.PROMETHEUS.Row().Of(c.Name) && slices.ContainsFunc(searchOptions, c.options.Has)
-}
-
-// recall has the client search Prometheus from this host. It takes options only from the command
-// line: the LOGIN and the certificates in .env are the cluster's, and must not go to another server.
-func (c *call) recall() error {
-	line := c.line()
-	argv := slices.Concat([]string{c.desc.Client.Program, "diagnose"}, c.IfJSON(resultFlag), line.Args(searchOptions...),
-		line.Args(option.CACERT, option.CERT, option.KEY, option.LOGIN),
-		line.Args(option.ENDPOINTS, option.MONITOR_AT, option.MEASURE, option.RATE, option.SIZE)) // which the client refuses
-	if value := line.Text(option.FOREIGN); value != "" {
+// searchPrometheus has a client program search Prometheus from this host. typed has only the options of the
+// command line: the LOGIN and the certificates in .env are the cluster's, and must not go to another server.
+func searchPrometheus(ctx context.Context, s Streams, root, program string, typed option.Set) error {
+	argv := slices.Concat([]string{program, "diagnose"}, s.IfJSON(resultFlag), typed.Args(searchOptions...),
+		typed.Args(option.CACERT, option.CERT, option.KEY, option.LOGIN),
+		typed.Args(option.ENDPOINTS, option.MONITOR_AT, option.MEASURE, option.RATE, option.SIZE)) // which the client refuses
+	if value := typed.Text(option.FOREIGN); value != "" {
 		argv = append(argv, "-foreign="+value)
 	}
-	return c.ToResult().run(c.ctx, command{argv: argv, dir: c.Root})
+	return s.ToResult().run(ctx, command{argv: argv, dir: root})
 }

@@ -22,28 +22,18 @@ func (s Streams) IfJSON(flags ...string) []string {
 	return flags
 }
 
-// resultFormat is the format in which a command writes to Streams.Result.
-func (c *call) resultFormat(command string) string {
-	if command == "timeline" && c.line().Text(option.FORMAT) == "csv" {
-		return "csv"
-	}
-	return "json"
-}
-
-// answer is query for a verb that prints the command's result.
-func (c *call) answer(verb string, args ...string) error {
-	return c.query(verb, append(args, c.IfJSON(resultFlag)...)...)
-}
-
 // formatThroughMake returns the streams and the further options for a target that is left to the
 // Makefile. FORMAT=json is meant for the user's command, not for those that a plan runs for it.
-func (c *call) formatThroughMake(target string) (Streams, []string) {
-	switch format := c.line().Text(option.FORMAT); {
+func formatThroughMake(s Streams, options option.Set, target string) (Streams, []string) {
+	format := typedOptions(options).Text(option.FORMAT)
+	switch {
 	case !option.HasResult(target):
-	case c.Result != nil:
-		return c.ToResult(), []string{option.FORMAT.Is(c.resultFormat(target))}
+	case s.Result != nil && target == "timeline" && format == "csv":
+		return s.ToResult(), []string{option.FORMAT.Is("csv")}
+	case s.Result != nil:
+		return s.ToResult(), []string{option.FORMAT.Is("json")}
 	case format == "json" && option.ComparisonNamed(target) == nil:
-		return c.Streams, []string{"FORMAT="}
+		return s, []string{option.FORMAT.Is("")}
 	}
-	return c.Streams, nil
+	return s, nil
 }

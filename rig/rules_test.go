@@ -58,7 +58,7 @@ func TestRulesCompleteTheDescription(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d, err := p.askMakefile(t.Context())
+		d, err := p.shared.describer.askMake(t.Context(), p.line)
 		if err != nil {
 			t.Fatal(err)
 		}

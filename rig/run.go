@@ -13,7 +13,6 @@ import (
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/fleet"
-	"raftrig/internal/host/wire"
 	"raftrig/internal/option"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/run/clienterror"
@@ -94,53 +93,28 @@ func (p *Product) Free(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c, err := q.call(ctx, Streams{})
+	a, err := q.assemble(ctx, "")
 	if err != nil {
 		return err
 	}
-	c.removeAbandoned()
+	reserver := a.reserver()
+	reserver.removeAbandoned(ctx, Streams{})
 	var said Capture
 	err = q.Do(ctx, said.Streams(nil), "status")
-	if err := c.vacant(); err != nil {
+	if err := reserver.checkVacant(ctx); err != nil {
 		return err
 	}
-	var nodes []struct {
-		Node int
-		Err  string
-	}
+	var nodes []nodeReply
 	// The status is 1 when a node is down.
 	if json.Unmarshal(said.Stdout.Bytes(), &nodes) != nil {
 		return errors.Join(said.Explain(err), fmt.Errorf("the state of the %s nodes is unknown", p.Name))
 	}
 	for _, n := range nodes {
 		if n.Err == "" {
-			return RunningError{p.Name, n.Node, p.Argument(), c.temporaryOwner()}
+			return reserver.runningError(n.Node)
 		}
 	}
 	return nil
-}
-
-// vacant fails if a node has a process. The client alone would overlook one that is paused,
-// or that was started with another front end or port.
-func (c *call) vacant() error {
-	if c.existing() {
-		return nil
-	}
-	if live := c.liveNodes(); len(live) > 0 {
-		return RunningError{c.Name, live[0].Node, c.Argument(), c.temporaryOwner()}
-	}
-	return nil
-}
-
-func (c *call) liveNodes() []wire.Status {
-	nodes, _ := c.processes() // a new host cannot answer, and runs nothing
-	return slices.DeleteFunc(nodes, func(n wire.Status) bool { return n.Node <= 0 || !n.Alive() })
-}
-
-// processes returns the state of the nodes whose hosts answer, or false if the hosts could not be asked.
-func (c *call) processes() (nodes []wire.Status, ok bool) {
-	nodes, err := c.hosts().silent().Status(c.ctx)
-	return nodes, c.ctx.Err() == nil && (err == nil || fleet.NodeErrors(err) != nil)
 }
 
 // Watch runs the client once on the running cluster, and returns the record and its path. again is

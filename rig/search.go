@@ -6,14 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/fleet/control"
 	"raftrig/internal/host/netem"
 	"raftrig/internal/option"
 	"raftrig/internal/system/osfile"
+	"raftrig/internal/workload"
+	"raftrig/record"
 )
-
-// searches reports whether faults is to generate its scripts.
-func (c *call) searches() bool { return option.IsSearch(c.options.Text(option.FAULTS)) }
 
 // SearchSpace is what the rounds of a random search may vary on a product.
 type SearchSpace struct {
@@ -27,101 +25,144 @@ type SearchSpace struct {
 
 // SearchSpace finds it by describing the product with other options, and by asking its client.
 func (p *Product) SearchSpace(ctx context.Context) (SearchSpace, error) {
-	c, err := p.callFor(ctx, Streams{}, "faults")
+	a, err := p.assemble(ctx, "faults")
 	if err != nil {
 		return SearchSpace{}, err
 	}
-	s := SearchSpace{Shared: c.sharedByRounds(), MinNodes: 1}
-	if c.supported("CLUSTER=1") == nil {
-		s.MinNodes = 3
+	d := a.described
+	space := SearchSpace{Shared: sharedByRounds(ctx, d), MinNodes: 1}
+	if supportedWith(ctx, d, option.CLUSTER.Is(1)) == nil {
+		space.MinNodes = 3
 	}
-	if c.supported("CLUSTER=5") == nil {
-		s.MaxNodes = 3
+	if supportedWith(ctx, d, option.CLUSTER.Is(5)) == nil {
+		space.MaxNodes = 3
 	}
-	s.Varies, err = c.variable()
-	return s, err
+	probe := optionProbe{start: d, clientOf: func(d *described) client { return a.of(d).client() }}
+	if probe.clientKnobs, err = a.knobs().supported(ctx); err != nil {
+		return space, err
+	}
+	if probe.givenKnobs, err = a.knobs().values(ctx, append(option.PerRun(), option.FAULTS)...); err != nil {
+		return space, err
+	}
+	space.Varies = slices.Concat(probe.loadOptions(ctx), probe.serverOptions(ctx), []string{option.UNTIMED.String()})
+	if probe.sizeMayVary() {
+		space.Varies = append(space.Varies, option.CLUSTER.String())
+	}
+	return space, nil
 }
 
 // sharedByRounds returns what keeps the rounds of a search from running at once, or "".
-func (c *call) sharedByRounds() string {
+func sharedByRounds(ctx context.Context, d *described) string {
 	switch {
-	case !osfile.Exists(filepath.Join(c.Root, netem.AloneEnv)):
+	case !osfile.Exists(filepath.Join(d.workspace.Root, netem.AloneEnv)):
 		return "the hosts, which are not private namespaces"
-	case c.options.Has(option.DATA_DIR) || c.movesData():
+	case d.options.Has(option.DATA_DIR) || newServerOptions(ctx, d).movesData():
 		return "the nodes' data directories"
 	}
 	return ""
 }
 
-// variable returns the options that a search may set: those that the user has not, and that
-// have an effect on this product.
-func (c *call) variable() (names []string, err error) {
-	knobs, err := c.knobNames()
-	if err != nil {
-		return nil, err
+// optionProbe finds the options that a search may set: those that the user has not, and that have
+// an effect on the product. It tries sample values.
+type optionProbe struct {
+	start *described
+	// clientKnobs are the names of the client's knobs, and givenKnobs the user's as NAME=value.
+	clientKnobs, givenKnobs []string
+	clientOf                func(*described) client
+}
+
+func (p optionProbe) unset(k option.Key) bool {
+	options := p.start.options
+	if option.IsKnob(k.String()) && options.Has(k) { // a Makefile may set one too
+		return false
 	}
-	given, err := c.knobs(append(option.PerRun(), option.FAULTS)...)
-	if err != nil {
-		return nil, err
-	}
-	emulated := c.options.From(option.PrivateFleet, option.EnvFile).Has(option.EMULATION)
-	unset := func(k option.Key) bool {
-		if option.IsKnob(k.String()) && c.options.Has(k) { // a Makefile may set one too
-			return false
-		}
-		return !c.options.From(option.CommandLine, option.EnvFile, option.Environment).Has(k)
-	}
+	return !options.From(option.CommandLine, option.EnvFile, option.Environment).Has(k)
+}
+
+func (p optionProbe) emulated() bool {
+	return p.start.options.From(option.PrivateFleet, option.EnvFile).Has(option.EMULATION)
+}
+
+func (p optionProbe) loadOptions(ctx context.Context) (names []string) {
 	for _, k := range []option.Key{option.RATE, option.BURST, option.MAX_INFLIGHT, option.WARMUP, option.WARM_JIT, option.MEASURE, option.DRAIN_TIMEOUT, option.LEADER, option.PACE, option.IDLE} {
-		if unset(k) && slices.Contains(knobs, k.String()) {
+		if p.unset(k) && slices.Contains(p.clientKnobs, k.String()) {
 			names = append(names, k.String())
 		}
 	}
-	for _, sample := range [][]string{{"KEYS=10"}, {"SIZE=4096"}, {"READS=0.5"}, {"READ_FROM=all", "READS=0.5"}, {"WORKLOAD=kubernetes"}} {
-		name, _, _ := strings.Cut(sample[0], "=")
-		if unset(option.Named(name)) && option.Lookup(name).Of(c.Name) && (c.groups() == 1 || !option.In(name, option.READ_FROM)) && c.loadsWith(sample, knobs, given) {
-			names = append(names, name)
-		}
-	}
-	// These fix the servers' timing, or require a timeout that suits the distance.
-	fixedTiming := c.options.Text(option.PROFILE) == "stock" || emulated || c.options.Has(option.HEARTBEAT)
-	for _, samples := range [][2]string{{"DURABLE=written", "DURABLE=synced"}, {"ELECTION_TIMEOUT=500ms", "ELECTION_TIMEOUT=2s"}, {"SNAPSHOT_EVERY=50", "SNAPSHOT_EVERY=300"}} {
-		name, _, _ := strings.Cut(samples[0], "=")
-		if !unset(option.Named(name)) || c.options.On(option.STOCK) || c.ignores(name) || fixedTiming && option.In(name, option.ELECTION_TIMEOUT) {
+	// A client may have one of these knobs, and still refuse it for this product.
+	for _, sample := range []struct {
+		key      option.Key
+		value    string
+		requires []string
+	}{
+		{key: option.KEYS, value: "10"},
+		{key: option.SIZE, value: "4096"},
+		{key: option.READS, value: "0.5"},
+		{key: option.READ_FROM, value: "all", requires: []string{option.READS.Is("0.5")}},
+		{key: option.WORKLOAD, value: workload.Kubernetes},
+	} {
+		name := sample.key.String()
+		needsOneGroup := option.In(name, option.READ_FROM)
+		if !p.unset(sample.key) || !sample.key.Row().Of(p.start.name) || needsOneGroup && mostGroups(p.start.options) > 1 {
 			continue
 		}
-		if a, b := c.supported(samples[0]), c.supported(samples[1]); a != nil && b != nil && !slices.Equal(a.desc.Server.Command, b.desc.Server.Command) {
+		if p.clientAccepts(ctx, name, append([]string{sample.key.Is(sample.value)}, sample.requires...)) {
 			names = append(names, name)
 		}
 	}
-	names = append(names, option.UNTIMED.String())
-	// Conditions may be given per node.
-	if unset(option.CLUSTER) && unset(option.SPARES) && !c.wantsNonVoters() && !emulated && c.options.Int(option.LEADER) <= 1 {
-		names = append(names, option.CLUSTER.String())
-	}
-	return names, nil
+	return names
 }
 
-// supported returns the call with further options, or nil if the product refuses them.
-func (c *call) supported(options ...string) *call {
-	with, err := c.with(options...)
-	if err != nil || with.Supports(c.ctx) != nil {
-		return nil
-	}
-	return with
-}
-
-// loadsWith reports whether the client, which has these knobs, accepts options beside the given ones.
-func (c *call) loadsWith(options, knobs, given []string) bool {
-	with := c.supported(options...)
-	if with == nil {
+// clientAccepts reports whether a sample of the option with that name reaches the client, which accepts it
+// together with the user's knobs.
+func (p optionProbe) clientAccepts(ctx context.Context, name string, sample []string) bool {
+	variant := supportedWith(ctx, p.start, sample...)
+	if variant == nil {
 		return false
 	}
-	if name, _, _ := strings.Cut(options[0], "="); !slices.Contains(knobs, name) {
-		if slices.Equal(with.desc.Client.Flags, c.desc.Client.Flags) {
+	if !slices.Contains(p.clientKnobs, name) {
+		if slices.Equal(variant.desc.Client.Flags, p.start.desc.Client.Flags) {
 			return false
 		}
-		options = nil // the Makefile passes it on
+		sample = nil // the Makefile passes it on
 	}
-	return c.pushTo(c.quiet(), control.Clients, c.desc.Client.Files...) == nil &&
-		with.askCheck(slices.Concat(strings.Fields(c.options.Text(option.FLAGS)), options, given, []string{"MODE=open", "RATE=100"})) == nil
+	if p.clientOf(p.start).push(ctx, Streams{}) != nil {
+		return false
+	}
+	flags := strings.Fields(p.start.options.Text(option.FLAGS))
+	return p.clientOf(variant).check(ctx, slices.Concat(flags, sample, p.givenKnobs, []string{"MODE=open", "RATE=100"})) == nil
+}
+
+// serverOptions returns those of which two values give the servers different commands.
+func (p optionProbe) serverOptions(ctx context.Context) (names []string) {
+	options, servers := p.start.options, newServerOptions(ctx, p.start)
+	if options.On(option.STOCK) {
+		return nil
+	}
+	// These fix the servers' timing, or require a timeout that suits the distance.
+	fixedTiming := options.Text(option.PROFILE) == record.Stock || p.emulated() || options.Has(option.HEARTBEAT)
+	for _, sample := range []struct {
+		key        option.Key
+		one, other string
+	}{
+		{option.DURABLE, record.Written, record.Synced},
+		{option.ELECTION_TIMEOUT, "500ms", "2s"},
+		{option.SNAPSHOT_EVERY, "50", "300"},
+	} {
+		name := sample.key.String()
+		if !p.unset(sample.key) || servers.ignores(name) || fixedTiming && option.In(name, option.ELECTION_TIMEOUT) {
+			continue
+		}
+		one, other := supportedWith(ctx, p.start, sample.key.Is(sample.one)), supportedWith(ctx, p.start, sample.key.Is(sample.other))
+		if one != nil && other != nil && !slices.Equal(one.desc.Server.Command, other.desc.Server.Command) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// sizeMayVary reports whether no option depends on the number of nodes. Emulated conditions may be given per node.
+func (p optionProbe) sizeMayVary() bool {
+	options := p.start.options
+	return p.unset(option.CLUSTER) && p.unset(option.SPARES) && options.Int(option.NON_VOTERS) == 0 && !p.emulated() && options.Int(option.LEADER) <= 1
 }

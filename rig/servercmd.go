@@ -24,13 +24,13 @@ func splitCommand(words []string) (assignments, argv []string) {
 	return assignments, words
 }
 
-// takeEnvironment moves a command's assignments into the setup, which other users cannot read, and
+// moveEnvironment moves a command's assignments into the setup, which other users cannot read, and
 // returns the rest.
-func (c *call) takeEnvironment(server []string, setup *launch.Setup) []string {
+func moveEnvironment(server []string, setup *launch.Setup, root string) []string {
 	assignments, argv := splitCommand(server)
 	for _, assignment := range assignments {
 		name, value, _ := strings.Cut(assignment, "=")
-		if rest, ok := strings.CutPrefix(value, c.Root); ok && (rest == "" || rest[0] == '/') { // each host has its own root
+		if rest, ok := strings.CutPrefix(value, root); ok && (rest == "" || rest[0] == '/') { // each host has its own root
 			value = "{root}" + rest
 		}
 		if name+"=" == describe.WorkdirPrefix {
@@ -42,24 +42,24 @@ func (c *call) takeEnvironment(server []string, setup *launch.Setup) []string {
 	return argv
 }
 
-// checkCommand refuses a SERVER_CMD that only a shell could run, and a wrong environment.
-func (c *call) checkCommand() error {
-	if mistake := c.commandMistake(); mistake != "" {
-		return exit.Usagef("%s/Makefile: %s", filepath.Base(c.Folder), mistake)
+// checkServerCommand refuses a SERVER_CMD that only a shell could run, and a wrong environment.
+func checkServerCommand(folder string, server describe.Server) error {
+	if mistake := commandMistake(server); mistake != "" {
+		return exit.Usagef("%s/Makefile: %s", filepath.Base(folder), mistake)
 	}
 	return nil
 }
 
-func (d *description) commandMistake() string {
-	if text := d.desc.Server.Unsplittable; text != "" {
+func commandMistake(server describe.Server) string {
+	if text := server.Unsplittable; text != "" {
 		return "SERVER_CMD: " + shellMistake(text)
 	}
-	for _, word := range d.desc.Server.Env {
+	for _, word := range server.Env {
 		if name, _, _ := strings.Cut(word, "="); !assignmentRE.MatchString(strings.TrimPrefix(word, "SERVER_ENV.")) {
 			return name + ": a variable's name must follow the dot, as in SERVER_ENV.LOG_LEVEL = info"
 		}
 	}
-	assignments, argv := splitCommand(d.desc.Server.Command)
+	assignments, argv := splitCommand(server.Command)
 	if assignments != nil && len(argv) == 0 {
 		return "SERVER_CMD: it names no program: add $(SERVER_BIN) and its arguments"
 	}

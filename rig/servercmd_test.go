@@ -13,8 +13,8 @@ import (
 	"raftrig/rig/internal/describe"
 )
 
-// describedBy returns the call of a product whose Makefile has these lines.
-func describedBy(t *testing.T, lines string) *call {
+// describedBy returns the folder and the server of a product whose Makefile has these lines.
+func describedBy(t *testing.T, lines string) (string, describe.Server) {
 	t.Helper()
 	short.Skip(t, "make")
 	home, _ := filepath.Abs("..")
@@ -30,9 +30,7 @@ func describedBy(t *testing.T, lines string) *call {
 	if files, _ := os.ReadDir(folder); len(files) != 1 {
 		t.Errorf("%s: describing it has created a file: %v", lines, files)
 	}
-	p := &Product{Folder: folder}
-	p.Root = folder
-	return &call{Product: p, description: &description{desc: describe.Parse(out, folder, folder)}}
+	return folder, describe.Parse(out, folder, folder).Server
 }
 
 func TestCommandWithEnvironment(t *testing.T) {
@@ -45,11 +43,11 @@ func TestCommandWithEnvironment(t *testing.T) {
 		"SERVER_CMD = kv\nSERVER_ENV.KEY = $(CURDIR)/key":                   `["KEY={root}/key"] "" ["kv"]`,
 		"SERVER_CMD = kv\nSERVER_WORKDIR = $(data) # why":                   `[] "{dir}/data" ["kv"]`,
 	} {
-		c := describedBy(t, lines)
+		folder, server := describedBy(t, lines)
 		var setup launch.Setup
-		argv := c.takeEnvironment(c.desc.Server.Command, &setup)
-		if got := fmt.Sprintf("%q %q %q", setup.Env, setup.Workdir, argv); got != want || c.checkCommand() != nil {
-			t.Errorf("%s: got %s (%v), want %s", lines, got, c.checkCommand(), want)
+		argv := moveEnvironment(server.Command, &setup, folder)
+		if got := fmt.Sprintf("%q %q %q", setup.Env, setup.Workdir, argv); got != want || checkServerCommand(folder, server) != nil {
+			t.Errorf("%s: got %s (%v), want %s", lines, got, checkServerCommand(folder, server), want)
 		}
 	}
 }
@@ -71,7 +69,7 @@ func TestCommandMistakesNameTheirCause(t *testing.T) {
 		"GOMAXPROCS=two kv":             "GOMAXPROCS=two: expected",
 		"kv\nSERVER_ENV. = A=1":         "SERVER_ENV.: ",
 	} {
-		err := describedBy(t, "SERVER_CMD = "+lines).checkCommand()
+		err := checkServerCommand(describedBy(t, "SERVER_CMD = "+lines))
 		if !errors.As(err, new(UsageError)) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", lines, err, want)
 		}

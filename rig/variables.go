@@ -2,7 +2,7 @@ package rig
 
 import (
 	"cmp"
-	"fmt"
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,39 +16,40 @@ import (
 	"raftrig/internal/text/listing"
 )
 
-// withToolVariables returns the call with the options that the environment sets for the product's
-// own command-line tool. They often name a production cluster, so only diagnose may use them, and
-// they never replace a cluster that raftrig knows otherwise. writes is set if the call adds a load.
-func (c *call) withToolVariables(writes bool) (*call, error) {
-	if c.options.From().Has(option.PROMETHEUS) { // no cluster is meant
-		return c, nil
+// withToolVariables returns the product with the options that the environment sets for its own
+// command-line tool. They often name a production cluster, so only diagnose may use them, and
+// they never replace a cluster that raftrig knows otherwise. writes is set if the command adds a load.
+func withToolVariables(ctx context.Context, s Streams, d *described, h hosts, writes bool) (*described, error) {
+	if d.options.From().Has(option.PROMETHEUS) { // no cluster is meant
+		return d, nil
 	}
-	address, set := c.toolVariables()
+	address, set := toolVariables(s, d.name, d.options)
 	if len(set) == 0 {
-		return c, nil
+		return d, nil
 	}
-	if why := c.againstToolVariables(address); why != "" {
-		c.note("ignoring %s, because %s", namesOf(set), why)
-		return c, nil
+	if why := againstToolVariables(ctx, address, d.options, h); why != "" {
+		s.notef("ignoring %s, because %s", namesOf(set), why)
+		return d, nil
 	}
-	if writes && !c.existing() {
+	if writes && !existingCluster(d.options) {
 		return nil, exit.Usagef("FOREIGN=1 would write to a cluster that only %s names: add ENDPOINTS=$%[1]s, or omit FOREIGN", address.Name)
 	}
-	p := c.Product
+	var options []string
 	for _, v := range set {
-		var err error
-		if p, err = p.With(v.Option + "=" + toolValue(v)); err != nil {
+		options = append(options, v.Option+"="+toolValue(v))
+		// Each is checked as it is added, so that an error names its variable.
+		if _, err := d.line.with(d.forOptions(), options...); err != nil {
 			return nil, exit.Usagef("%s: %v", v.Name, err)
 		}
 	}
-	c.note("using %s from the environment", namesOf(set))
-	return p.callFor(c.ctx, c.Streams, c.options.Command())
+	s.notef("using %s from the environment", namesOf(set))
+	return d.with(ctx, options...)
 }
 
 // toolVariables returns the variable for ENDPOINTS, if it is set, and all that are set and that no
 // option overrides. It notes those that raftrig cannot follow.
-func (c *call) toolVariables() (address catalog.Variable, set []catalog.Variable) {
-	for _, v := range catalog.Find(c.Name).Variables {
+func toolVariables(s Streams, product string, options option.Set) (address catalog.Variable, set []catalog.Variable) {
+	for _, v := range catalog.Find(product).Variables {
 		if os.Getenv(v.Name) == "" {
 			continue
 		}
@@ -56,13 +57,13 @@ func (c *call) toolVariables() (address catalog.Variable, set []catalog.Variable
 			address = v
 		}
 		if v.Option == "" {
-			c.note("ignoring %s: %s", v.Name, v.Instead)
-		} else if k := option.Named(v.Option); !c.options.Given(k) && !c.options.Has(k) {
+			s.notef("ignoring %s: %s", v.Name, v.Instead)
+		} else if k := option.Named(v.Option); !options.Given(k) && !options.Has(k) {
 			set = append(set, v)
 		}
 	}
 	// An http:// URL turns TLS off for the tool, whereas CACERT would turn it on here.
-	if used, _ := endpoint.Parse(cmp.Or(c.options.Text(option.ENDPOINTS), os.Getenv(address.Name))); hasScheme(used, "http") && !hasScheme(used, "https") {
+	if used, _ := endpoint.Parse(cmp.Or(options.Text(option.ENDPOINTS), os.Getenv(address.Name))); hasScheme(used, "http") && !hasScheme(used, "https") {
 		set = slices.DeleteFunc(set, func(v catalog.Variable) bool { return v != address })
 	}
 	return address, set
@@ -74,21 +75,21 @@ func namesOf(variables []catalog.Variable) string {
 
 // againstToolVariables says why the tool's variables do not describe the cluster that is meant,
 // if so. address is the one for ENDPOINTS, if it is set.
-func (c *call) againstToolVariables(address catalog.Variable) (why string) {
+func againstToolVariables(ctx context.Context, address catalog.Variable, options option.Set, h hosts) (why string) {
 	ofTool, _ := endpoint.Parse(os.Getenv(address.Name)) // the option reports what is wrong
-	given, _ := endpoint.Parse(c.options.Text(option.ENDPOINTS))
-	unset := c.options.Given(option.ENDPOINTS)
+	given, _ := endpoint.Parse(options.Text(option.ENDPOINTS))
+	unset := options.Given(option.ENDPOINTS)
 	name := ": to use them, add ENDPOINTS=$" + address.Name
 	switch {
-	case c.overSSH():
+	case overSSH(options):
 		return "the client runs on a fleet's host: give ENDPOINTS, and CACERT, CERT and KEY to have those files copied there"
-	case !c.existing() && (address.Name == "" || unset):
+	case !existingCluster(options) && (address.Name == "" || unset):
 		return "no existing cluster is named: to watch one, add ENDPOINTS=https://host:port"
-	case !c.existing() && c.options.Has(option.NODE1):
+	case !existingCluster(options) && options.Has(option.NODE1):
 		return "NODE1 names a fleet" + name
-	case !c.existing() && len(c.liveNodes()) > 0:
+	case !existingCluster(options) && len(h.liveNodes(ctx)) > 0:
 		return "a cluster that raftrig has started is running" + name
-	case !c.existing():
+	case !existingCluster(options):
 		return ""
 	case ofTool != nil && slices.ContainsFunc(given, func(e string) bool { return !sameAddress(e, ofTool) }):
 		return "ENDPOINTS is not among " + address.Name + ": set CACERT, CERT and KEY if that cluster requires them"
@@ -115,10 +116,4 @@ func toolValue(v catalog.Variable) string {
 		return abs
 	}
 	return value
-}
-
-func (c *call) note(format string, args ...any) {
-	if c.Stderr != nil {
-		fmt.Fprintf(c.Stderr, format+"\n", args...)
-	}
 }
