@@ -1,7 +1,7 @@
 package rig
 
 import (
-	"cmp"
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,6 +12,7 @@ import (
 	"raftrig/internal/fault"
 	"raftrig/internal/fleet/control"
 	"raftrig/internal/option"
+	"raftrig/internal/run/clienterror"
 	"raftrig/internal/system/exit"
 	"raftrig/rig/internal/describe"
 )
@@ -87,17 +88,14 @@ func (c client) load(ctx context.Context, s Streams, knobs []string) error {
 
 // check returns the client's refusal of a run's arguments. Other failures are left to the run itself.
 func (c client) check(ctx context.Context, args []string) error {
-	check := func(s Streams, args ...string) error {
-		return c.hosts.client(ctx, s, control.ClientRequest{Command: append([]string{c.desc.Program, "check"}, args...)})
-	}
-	var said Capture
-	err := check(said.Streams(nil), slices.Concat(c.desc.ClusterFlags, args)...)
-	// If even its help fails, the refusal is fleet's.
-	if !errors.Is(err, ExitError(exit.Usage)) || check(Streams{}, "-help") != nil {
+	var result bytes.Buffer
+	argv := slices.Concat([]string{c.desc.Program, "check", resultFlag}, c.desc.ClusterFlags, args)
+	_ = c.hosts.client(ctx, Streams{Stdout: &result}, control.ClientRequest{Command: argv})
+	var refusal clienterror.Refusal
+	if json.Unmarshal(result.Bytes(), &refusal) != nil || refusal.Reason == "" {
 		return nil
 	}
-	_, reason, _ := strings.Cut(said.Message, ": ") // after the program's name
-	return errors.New(cmp.Or(reason, said.Message))
+	return errors.New(refusal.Reason)
 }
 
 // nodeReply is a part of what a node says about itself.

@@ -31,7 +31,6 @@ var harmlessMatches = []string{
 	`strings.Contains(p.Text, f)`,                     // avoids printing a text twice
 	`strings.Contains(message, name)`,                 // likewise
 	`strings.Contains(message, name + " is set in ")`, // likewise
-	`strings.Cut(said.Message, ": ")`,                 // removes a program's name
 
 	// The words of etcd, gRPC, terraform, nft, the YAML parser and the standard library.
 	`strings.Contains(err.Error(), "permission denied")`,

@@ -8,8 +8,22 @@ import (
 	"strings"
 
 	"raftrig/internal/option/knobs"
+	"raftrig/internal/render/terminal"
+	"raftrig/internal/run/clienterror"
+	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 )
+
+// check is checkFlags with the refusal as its result, which raftrig reports as its own error.
+func (c *command) check(ctx context.Context, args []string) error {
+	err := c.checkFlags(ctx, args)
+	if !isUsageError(err) {
+		return err
+	}
+	c.separateResult() // parsing may have failed before it got there
+	reason := secret.Message(err.Error())
+	return cmp.Or(c.writeResult(clienterror.Refusal{Reason: reason + terminal.InheritedOrigins().Remark(reason)}), err)
+}
 
 // checkFlags returns the usage error that a run with these arguments would have. It needs no cluster.
 func (c *command) checkFlags(ctx context.Context, args []string) error {

@@ -55,7 +55,7 @@ var verbs = map[string]struct {
 	"leader":   {"wait for a leader and print it", (*command).leader},
 	"transfer": {"make a node the leader", (*command).transfer},
 	"knobs":    {"list the knobs as make variables", (*command).listKnobs},
-	"check":    {"check the flags of a run, or -to of a transfer, without using the cluster", (*command).checkFlags},
+	"check":    {"check the flags of a run, or -to of a transfer, without using the cluster", (*command).check},
 	"lacks":    {"list the given kinds of faults that cannot be injected here, and what they require", (*command).lacks},
 	"quiet":    {"wait until this host is idle", (*command).quiet},
 	"verify":   {"check a run's acknowledged writes against each node", (*command).verify},
@@ -144,11 +144,15 @@ func (c *command) exitStatus(name string, err error) int {
 		return exit.Missed
 	case errors.Is(err, run.ErrInterrupted):
 		status = exit.Interrupted
-	case errors.As(err, new(*loadgen.UsageError)) && !hosterror.Is(err):
+	case isUsageError(err):
 		status = exit.Usage
 	}
 	fmt.Fprintln(record.Printable(c.stderr), terminal.Error(c.product.Name+"-client", err.Error()))
 	return status
+}
+
+func isUsageError(err error) bool {
+	return errors.As(err, new(*loadgen.UsageError)) && !hosterror.Is(err)
 }
 
 // parse parses the command's arguments. An error is one line.

@@ -32,3 +32,8 @@ type reported struct {
 
 func (e *reported) Error() string { return e.message }
 func (e *reported) Unwrap() error { return e.kind }
+
+// Refusal is the JSON result of a client's command check, if a run would refuse the arguments.
+type Refusal struct {
+	Reason string `json:"refused"`
+}
