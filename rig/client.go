@@ -78,7 +78,7 @@ func (c client) load(ctx context.Context, s Streams, knobs []string) error {
 	if c.options.On(option.DETAILS) {
 		args = append(args, "-full-summary")
 	}
-	args = slices.Concat(args, c.options.Args(option.DURABLE, option.RAFT_GROUPS, option.APPLY))
+	args = slices.Concat(args, c.options.Args(option.Expected()...))
 	pull := []string{c.out}
 	if prefix := c.options.Text(option.HDR_OUT); prefix != "" {
 		pull = append(pull, prefix)

@@ -23,12 +23,12 @@ func (p *Product) Do(ctx context.Context, s Streams, name string) error {
 		return err
 	}
 	if name == "up" || name == "start" { // before a build that may take minutes
-		if err := supportsGeography(a.described); err != nil {
+		if err := checkRequirements(a.described); err != nil {
 			return err
 		}
 	}
-	if option.APPLY.Row().AppliesTo(name) {
-		if err := supportsApply(a.described); err != nil {
+	if option.StartsOrLoads(name) {
+		if err := checkServerRequirements(a.described); err != nil {
 			return err
 		}
 	}

@@ -31,12 +31,6 @@ func (p *Product) GroupDesign(ctx context.Context) (design string, native bool) 
 	return d.desc.Groups.Design, !d.desc.Groups.ByAdapter
 }
 
-// LacksGroups reports whether the product runs only one Raft group.
-func (p *Product) LacksGroups(ctx context.Context) bool {
-	d, err := p.describe(ctx)
-	return err == nil && d.desc.Capabilities.MaxGroups <= 1
-}
-
 // hostRoom is what a host has for its nodes.
 type hostRoom struct {
 	nodes              int

@@ -45,7 +45,7 @@ func (p *Product) Precheck(ctx context.Context, command string) error {
 		err = newTuning(d).check(ctx)
 	}
 	if makesRuns(command) {
-		err = cmp.Or(supportsGroups(d), err)
+		err = cmp.Or(checkServerRequirements(d), err)
 	}
 	if err := cmp.Or(err, checkMakefile(d.identity, d.desc, d.template), checkPaths(d.identity, d.options, d.outFolder())); err != nil {
 		return err
@@ -167,16 +167,13 @@ func loadKnobs(options option.Set, except []option.Key) (knobs []string) {
 	return knobs
 }
 
-// ofProduct are the options whose values depend on the product or on the cluster's size.
-var ofProduct = []option.Key{option.FLAGS, option.SIZE, option.KEYS, option.KEY_DIST, option.PRELOAD, option.READS,
-	option.CONSISTENCY, option.CHECK_READS, option.READ_FROM, option.CONNS, option.LEADER, option.FAULTS, option.TO}
-
 // PrecheckClient has the product's client check a command's options, if some of them depend
 // on the product or the size of its cluster. That builds the client, unless built is set, and
 // starts no node. A remote client is not asked, because it may not have been pushed yet.
 func (p *Product) PrecheckClient(ctx context.Context, s Streams, command string, built bool) error {
 	if !makesRuns(command) && command != "transfer-leader" || !slices.ContainsFunc(p.line.canonical, func(v option.Var) bool {
-		return v.Value != "" && option.In(v.Name, ofProduct...)
+		o := option.Lookup(v.Name)
+		return v.Value != "" && o != nil && o.ClientChecks
 	}) {
 		return nil
 	}

@@ -27,7 +27,7 @@ func (p *Product) OnCluster(ctx context.Context, s Streams, check func(temporary
 		return err
 	}
 	d := a.described
-	if err := cmp.Or(supportsApply(d), supportsGroups(d)); err != nil { // before the build
+	if err := checkServerRequirements(d); err != nil { // before the build
 		return err
 	}
 	var held *reservation

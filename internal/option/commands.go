@@ -98,5 +98,10 @@ func IsCommand(name string) bool {
 	return slices.ContainsFunc(RootCommands, is) || slices.ContainsFunc(ProductCommands, is)
 }
 
+// StartsOrLoads reports whether a command starts servers or runs the client.
+func StartsOrLoads(command string) bool {
+	return slices.Contains(starting, command) || slices.Contains(loading, command)
+}
+
 // Deploys reports whether a command runs terraform, unless the topology is netns.
 func Deploys(command string) bool { return slices.Contains(deploying, command) }
