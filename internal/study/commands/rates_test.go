@@ -65,7 +65,7 @@ func TestCompareRates(t *testing.T) {
 
 	// The page reads the same result, and a second comparison leaves the first.
 	l.raftrig(compareRates+" NAME=later MEASURE=4s WARMUP=3s ARRIVAL=uniform FORMAT=md").expect(0, `^\| product \| highest good rate \|`)
-	if last := loads[len(loads)-1]; !strings.HasSuffix(last, "MEASURE=4s") {
+	if last := loads[len(loads)-1]; !strings.Contains(last, " MEASURE=4s") || regexp.MustCompile(`WARMUP|WARM_JIT|ARRIVAL`).MatchString(last) {
 		t.Errorf("the plan overrides the user's load: %s", last)
 	}
 	sets := l.sets()
