@@ -37,13 +37,3 @@ func (c Cluster) Fingerprint() string {
 	}
 	return hash(strings.Join(addrs, " ")) + "-" + hash(c.ID)
 }
-
-// KeepOlderFingerprint lets a plan of an older release continue, whose CSV files have no fingerprint and
-// whose records have no ID. The identity takes that plan's fingerprint, unless its own contradicts it.
-func (id Identity) KeepOlderFingerprint(older Identity) {
-	if was := older[ExistingCluster]; was == "" {
-		delete(id, ExistingCluster)
-	} else if strings.HasPrefix(id[ExistingCluster], was+"-") {
-		id[ExistingCluster] = was
-	}
-}

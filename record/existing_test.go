@@ -42,21 +42,3 @@ func TestExistingClustersAreToldApart(t *testing.T) {
 		t.Errorf("raftrig's own cluster has the fingerprint %s", fingerprint)
 	}
 }
-
-func TestOlderPlansContinueOnTheirCluster(t *testing.T) {
-	for _, c := range []struct {
-		older Identity
-		same  bool
-	}{
-		{Identity{}, true},
-		{existingRun("", "x:1").Identity(), true},
-		{existingRun("", "y:1").Identity(), false},
-		{existingRun("b", "x:1").Identity(), false},
-	} {
-		now := existingRun("a", "x:1").Identity()
-		now.KeepOlderFingerprint(c.older)
-		if (now[ExistingCluster] == c.older[ExistingCluster]) != c.same {
-			t.Errorf("%q after %q", now[ExistingCluster], c.older[ExistingCluster])
-		}
-	}
-}

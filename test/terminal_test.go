@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"raftrig/record"
 )
 
 var styleRE = regexp.MustCompile(`\x1b\[[\d;]*m`)
@@ -83,7 +85,8 @@ func TestDashedOptions(t *testing.T) {
 func TestRefusedBeforeStarting(t *testing.T) {
 	t.Parallel()
 	r := newDryRoot(t, "")
-	r.write("results/hashiraft/old.plan", `{"product":"hashiraft","rates":[1000],"repeats":3,"seed":1,"knobs":["SIZE=1k"]}`, 0o644)
+	unfinished := fmt.Sprintf("settings 2, emulator %d\nPRODUCT=hashiraft\nRATES=1k\nREPEATS=3\nSEED=1\nSIZE=1k", record.EmulatorModel)
+	r.write("results/hashiraft/old.csv.journal", fmt.Sprintf("%q\n{}\n", unfinished), 0o644)
 	r.write("results/hashiraft/old.csv", "product,mode,offered,achieved,p50_us,p99_us,dropped,measure_s,burst\nhashiraft,open,1000,1000,1,2,0,30,1\n", 0o644)
 	for line, want := range map[string]string{
 		"hashiraft up client stop RATE=1000":            "RATE=1000: a rate requires MODE=open; ",

@@ -3,7 +3,6 @@ package option
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"raftrig/internal/catalog"
 )
@@ -57,26 +56,4 @@ func replaceAliases(values []Value, p Product) []Value {
 	replace("FSYNC", "DURABLE", "synced")
 	replace("ELECTION", "ELECTION_TIMEOUT", old["ELECTION"].Value+"ms")
 	return append(replaced, others...)
-}
-
-// ReplaceAliases does so for the settings that a plan has stored, as NAME=value. A name that is also
-// among the current settings is the user's own variable.
-func ReplaceAliases(stored, current []string, product string) (replaced []string) {
-	has := func(settings []string, name string) bool {
-		return slices.ContainsFunc(settings, func(s string) bool { return strings.HasPrefix(s, name+"=") })
-	}
-	var old []Value
-	for _, setting := range stored {
-		if v, _ := ParseVar(setting); find([]*Group{aliases}, v.Name) != nil && !has(current, v.Name) {
-			old = append(old, Value{Var: v})
-		} else {
-			replaced = append(replaced, setting)
-		}
-	}
-	for _, v := range slices.Backward(replaceAliases(old, Product{Name: product})) {
-		if value, _ := Lookup(v.Name).Parse(v.Value); !has(replaced, v.Name) {
-			replaced = append(replaced, v.Name+"="+value)
-		}
-	}
-	return replaced
 }

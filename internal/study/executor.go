@@ -20,7 +20,6 @@ import (
 type Executor interface {
 	Options() option.Set
 	Settings(servers bool) []string
-	Place() string
 
 	Missing(context.Context) string
 	Unknown(context.Context) string

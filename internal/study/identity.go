@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/option"
 	"raftrig/internal/study/engine"
 	"raftrig/internal/system/exit"
 	"raftrig/record"
@@ -41,14 +40,6 @@ func (p *Plan) admit(r Result) bool {
 	s := r.Subject
 	if s.first == nil {
 		s.first = map[string]record.Identity{}
-	}
-	// Older releases recorded no version of an existing cluster. Their plans continue without it.
-	if first := s.first["build"]; first != nil && first["version"] == "" && r.Run != nil && r.Cluster.Foreign {
-		delete(r.Row.Settings, "version")
-	}
-	// Nor did they record all of its fingerprint.
-	if first := s.first["build"]; first != nil {
-		r.Row.Settings.KeepOlderFingerprint(first)
 	}
 	for _, scope := range []struct {
 		name   string
@@ -164,10 +155,10 @@ func (p *Plan) refuse(s *Subject, cause error) {
 	}
 	changed, _ := errors.AsType[changeError](cause)
 	var err error = changed
-	if p.Log != nil && changed.Name == record.ExistingCluster {
-		err = exit.Usagef("%w: to resume %s, connect to that cluster; to start over, %s", changed, p.Log.path(), otherName)
-	} else if p.Log != nil {
-		err = exit.Usagef("%w: to resume %s, restore that build, which an upgrade of raftrig may also change; to start over, %s", changed, p.Log.path(), otherName)
+	if p.Journal != nil && changed.Name == record.ExistingCluster {
+		err = exit.Usagef("%w: to resume %s, connect to that cluster; to start over, %s", changed, p.Journal.Path, otherName)
+	} else if p.Journal != nil {
+		err = exit.Usagef("%w: to resume %s, restore that build, which an upgrade of raftrig may also change; to start over, %s", changed, p.Journal.Path, otherName)
 	}
 	s.cause, s.Unfinished, s.Problems = err, false, slices.Insert(s.Problems, 0, err)
 }
@@ -182,9 +173,9 @@ func (p *Plan) settings() []string {
 	return slices.Compact(all)
 }
 
-// differences describes how a product's settings differ from stored ones, or returns "".
-func differences(product string, stored, now []string, notes io.Writer) string {
-	stored = option.ReplaceAliases(unsealed(stored, now, notes), now, product)
+// differences describes how settings differ from stored ones, or returns "".
+func differences(stored, now []string, notes io.Writer) string {
+	stored = unsealed(stored, now, notes)
 	values := map[string]*[2]struct{ whole, shown string }{}
 	for i, settings := range [][]string{stored, now} {
 		for _, setting := range settings {

@@ -39,7 +39,7 @@ func (p *Plan) show(job Job) {
 
 // keepSoFar leaves the results of an interrupted plan on the terminal.
 func (p *Plan) keepSoFar() {
-	if p.Log != nil && terminal.Is(os.Stderr) {
+	if p.Journal != nil && terminal.Is(os.Stderr) {
 		for _, line := range p.soFar().Lines {
 			fmt.Fprintln(p.Progress, line)
 		}

@@ -23,7 +23,7 @@ import (
 // Execute resumes or starts the plan, makes its runs and returns the result. Call Close once that
 // has been shown: until then, the same command can report it again.
 func (p *Plan) Execute(ctx context.Context) (render.Result, error) {
-	if err := p.Open(); err != nil {
+	if err := p.resume(); err != nil {
 		return nil, err
 	}
 	if err := p.Run(ctx); err != nil {
@@ -45,36 +45,8 @@ func (p *Plan) Execute(ctx context.Context) (render.Result, error) {
 	return result, cmp.Or(errors.Join(p.problems(), err), negative, p.evidence())
 }
 
-// Open opens the log and replays its runs.
-func (p *Plan) Open() error {
-	if p.Log == nil {
-		return nil
-	}
-	stored, err := p.Log.open(p, p.settings())
-	p.open = err == nil
-	for _, r := range stored {
-		if r.Stored = true; !r.Subject.Ended() && (r.Failure != "" || p.admit(r)) {
-			p.add(r)
-		}
-	}
-	return err
-}
-
-// Close ends the log. It stays if no result was shown, if the same command could
-// add to them, or if a subject has changed, because restoring its build resumes it.
-func (p *Plan) Close(shown bool) error {
-	if !p.open {
-		return nil
-	}
-	p.open = false
-	reported := shown && p.reported && !slices.ContainsFunc(p.Subjects, (*Subject).Changed)
-	return p.Log.close(reported, slices.ContainsFunc(p.Subjects, (*Subject).retryable))
-}
-
-func (s *Subject) retryable() bool { return s.Unfinished && !s.violated }
-
 // Run makes the remaining runs. A failure ends at most its subject, and is in its Problems.
-// The error is an interruption, a cluster that is in the way, a build that keeps it from resuming, or a failure of the log.
+// The error is an interruption, a cluster that is in the way, a build that keeps it from resuming, or a failure of the journal.
 func (p *Plan) Run(ctx context.Context) error {
 	if err := p.prepare(ctx); err != nil {
 		return err
@@ -82,13 +54,10 @@ func (p *Plan) Run(ctx context.Context) error {
 	p.announce(ctx)
 	defer terminal.EndPlan()
 	s, _ := p.next()
-	if _, permanent := p.Log.(*Sheet); s == nil && permanent {
+	if s == nil && p.Sheet != nil {
 		return p.checkStored(ctx)
 	}
 	if s != nil {
-		if err := p.checkEmulator(); err != nil {
-			return err
-		}
 		if err := p.checkResumed(ctx); err != nil {
 			return err
 		}
@@ -261,8 +230,8 @@ func (p *Plan) take(r Result, began time.Time) (err error) {
 	}
 	r.Subject.timing.learn(r, p.ahead(r.Subject))
 	for _, unlogged := range append(p.failures, r) {
-		if p.Log != nil && err == nil {
-			err = p.Log.add(unlogged)
+		if err == nil {
+			err = p.store(unlogged)
 		}
 	}
 	if p.failures = nil; err != nil {
@@ -329,7 +298,7 @@ func (p *Plan) interrupted(cause error) error {
 			errs = append(errs, fmt.Errorf("%s: %w", s.Name, s.cause))
 		}
 	}
-	if p.Log != nil {
+	if p.Journal != nil {
 		errs[0] = fmt.Errorf("%w: run the same command to resume (runs done: %d)", engine.ErrInterrupted, runs)
 	}
 	if left, ok := errors.AsType[rig.LeftError](cause); ok {

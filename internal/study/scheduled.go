@@ -9,49 +9,43 @@ import (
 	"raftrig/internal/option/spec"
 )
 
-// Scheduled is the part of a strategy that makes the runs of a sheet in order.
+// Scheduled is the part of a strategy that fills a [Sheet] with the runs of one subject.
 type Scheduled struct {
+	*Grid
 	*Sheet
 	Subject *Subject
-	// Faults is the script of every run, and Length is its window, or 0 for MEASURE.
-	Faults spec.Value[fault.Script]
-	Length time.Duration
+
+	cells []Cell
 }
 
-// Scheduled completes a sheet for the command's subject.
-func (c *Command) Scheduled(sheet *Sheet, s *Subject) Scheduled {
-	sheet.Dir, sheet.Name, sheet.Product, sheet.Knobs = s.Engine.Out, c.Name(), s.Product, s.Knobs
-	sheet.Replay = c.Options.On(option.RAFTRIG_REPLAY)
-	return Scheduled{Sheet: sheet, Subject: s}
-}
-
-// Plan returns that of a strategy which embeds s.
-func (s *Scheduled) Plan(strategy Strategy) *Plan {
-	return &Plan{Strategy: strategy, Subjects: []*Subject{s.Subject}, Log: s.Sheet}
-}
-
-// Next implements Strategy.
-func (s *Scheduled) Next(*Subject) (Job, bool) {
-	if len(s.Left()) == 0 {
-		return Job{}, false
+// Scheduled returns the runs of a schedule for the command's subject.
+func (c *Command) Scheduled(s *Subject, schedule Schedule) (*Scheduled, error) {
+	sheet, err := c.newSheet(s, schedule)
+	if err != nil {
+		return nil, err
 	}
-	job := s.Left()[0].Job(s.Subject, len(s.Subject.Results)+len(s.Left()))
-	job.Load.Faults = s.Faults
-	return job, true
+	cells := sheet.Cells(s)
+	return &Scheduled{Grid: FixedGrid(cells...), Sheet: sheet, Subject: s, cells: cells}, nil
 }
 
-// Add implements Strategy.
-func (s *Scheduled) Add(Result) bool { return true }
+// SetFaults gives every run a script, which usually takes that long.
+func (s *Scheduled) SetFaults(script fault.Script, length time.Duration) {
+	load := spec.Load{Faults: spec.Is(script)}
+	s.Knobs = append(Without(s.Knobs, option.FAULTS), spec.Run{Load: load}.Options()...)
+	for i := range s.cells {
+		s.cells[i].Load.Faults, s.cells[i].Length = load.Faults, length
+	}
+}
 
-// Ahead implements Strategy.
-func (s *Scheduled) Ahead(*Subject) []Work {
-	return []Work{{Runs: len(s.Left()), Length: s.Length}}
+// Plan returns that of a strategy which embeds s. It uses the running cluster.
+func (s *Scheduled) Plan(strategy Strategy) *Plan {
+	return &Plan{Strategy: strategy, Subjects: []*Subject{s.Subject}, Journal: s.journal, Sheet: s.Sheet}
 }
 
 // Status counts the runs, and says when the plan ends.
 func (s *Scheduled) Status() string {
 	text := fmt.Sprintf("%d done", len(s.Subject.Results))
-	if n := len(s.Left()); n > 0 {
+	if n := len(s.Left(s.Subject)); n > 0 {
 		text += fmt.Sprintf(", %d left, %s", n, s.Subject.PlanEnds())
 	}
 	return text

@@ -33,7 +33,7 @@ func TestLogsRecognizeSecretsWithoutHoldingThem(t *testing.T) {
 		{elsewhere, "-n 2 --pass hunter2", otherFlag, true},
 	} {
 		var notes strings.Builder
-		if got := differences("", c.stored, plan(c.flags), &notes); got != c.want || c.noted != (notes.Len() > 0) {
+		if got := differences(c.stored, plan(c.flags), &notes); got != c.want || c.noted != (notes.Len() > 0) {
 			t.Errorf("case %d: %q, notes %q", i, got, &notes)
 		}
 	}

@@ -1,358 +1,233 @@
 package study
 
 import (
-	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
-	"raftrig/internal/option/spec"
-	"raftrig/internal/study/engine"
+	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
-	"raftrig/internal/system/filelock"
-	"raftrig/internal/system/osfile"
+	"raftrig/internal/system/owned"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/textfile"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
 
-// MaxRuns is the largest number of runs in a Schedule.
-const MaxRuns = 10_000
-
-// Schedule is a fixed list of runs, as the file NAME.plan stores it. Rates and repeats are
-// shuffled together, so that a drift of the host spreads over all rates.
-type Schedule struct {
-	Product string  `json:"product"`
-	Rates   []int64 `json:"rates"`
-	Repeats int     `json:"repeats"`
-	// Seed decides the order. 0 selects that of the stored plan, or else a new one.
-	Seed  uint64   `json:"seed"`
-	Knobs []string `json:"knobs"`
-	// Settings are the plan's other options, such as the fleet. Older files lack them.
-	Settings []string `json:"settings"`
-	// Ended marks a plan that has reported its result with runs left, as after a safety violation.
-	Ended bool `json:"ended,omitempty"`
-}
-
-// Slot is one run of a Schedule.
-type Slot struct {
-	Rate int64
-	// Repeat counts from 1.
-	Repeat int
-	// Seed is that of its arrivals. It is unique, and identifies its record after a crash.
-	Seed uint64
-}
-
-// Kind is the slot's Job.Kind.
-func (s Slot) Kind() string {
-	return fmt.Sprintf("rate %s, repeat %d", ladder.FormatRate(s.Rate), s.Repeat)
-}
-
-// Job returns the slot as the next of a subject's runs, of which there are that many in all.
-func (s Slot) Job(subject *Subject, runs int) Job {
-	progress := fmt.Sprintf("%s run %d of %d  ", subject.Name, len(subject.Results)+1, runs)
-	load := spec.OpenLoop(s.Rate)
-	load.Seed.Set(s.Seed)
-	return Job{Kind: s.Kind(), Name: s.Kind(), Load: load, Progress: progress}
-}
-
-// Validate checks the rates and the repeats.
-func (s Schedule) Validate() error {
-	if len(s.Rates) == 0 {
-		return errors.New("RATES is missing: give a list such as RATES=10k,25k,50k")
-	}
-	if s.Repeats < 1 || s.Repeats > MaxRuns/len(s.Rates) {
-		return fmt.Errorf("REPEATS=%d: use 1 to %d", s.Repeats, MaxRuns/len(s.Rates))
-	}
-	return nil
-}
-
-// Slots returns the runs in their order.
-func (s Schedule) Slots() []Slot {
-	random := rand.New(rand.NewPCG(s.Seed, 0))
-	var slots []Slot
-	for repeat := 1; repeat <= s.Repeats; repeat++ {
-		for _, rate := range s.Rates {
-			slots = append(slots, Slot{Rate: rate, Repeat: repeat})
-		}
-	}
-	random.Shuffle(len(slots), func(i, j int) { slots[i], slots[j] = slots[j], slots[i] })
-	for i := range slots {
-		slots[i].Seed = random.Uint64()>>32<<16 | uint64(i+1)
-	}
-	return slots
-}
-
-// options returns the whole schedule as NAME=value.
-func (s Schedule) options() []string {
-	rates := listing.JoinFunc(s.Rates, ",", ladder.FormatRate)
-	own := []string{"PRODUCT=" + s.Product, "RATES=" + rates, fmt.Sprint("REPEATS=", s.Repeats), fmt.Sprint("SEED=", s.Seed)}
-	return slices.Concat(own, s.Knobs, s.Settings)
-}
-
-// Sheet is the Log of one subject's Schedule. It has a row for each run in Dir/Name.csv,
-// which is the plan's result and is never removed. A finished plan is renamed, so that the same
-// command measures again.
+// Sheet is the lasting output of a plan that makes one subject's [Schedule]: NAME.csv has a row for each
+// run, and NAME.plan says what was asked for. Both follow from the plan's journal.
 type Sheet struct {
 	Schedule
-	Dir, Name string
-	// NeedsRecords is set if a row alone is not a result.
-	NeedsRecords bool
-	// Replay is set for a finished part of an interrupted [Series]. The plan then reports the stored
-	// runs, if their options and build are the current ones.
-	Replay bool
+	// Knobs are the options of all runs, as NAME=value.
+	Knobs []string
+	// RowsSuffice means that a row is a whole result, so a run counts although its record is gone.
+	RowsSuffice bool
 
-	file *os.File
-	left []Slot
+	product string
+	// stem is the path of its files without their suffixes.
+	stem    string
+	journal *Journal
+	// repeatOf has the Slot.Repeat of each kind of run.
+	repeatOf map[string]int
 }
 
-// CSV returns the path of the rows.
-func (s *Sheet) CSV() string { return filepath.Join(s.Dir, s.Name+".csv") }
-
-// Chart returns the path of their chart.
-func (s *Sheet) Chart() string { return filepath.Join(s.Dir, s.Name+".svg") }
-
-// Left returns the runs that have no row yet, in order.
-func (s *Sheet) Left() []Slot { return s.left }
-
-// Begun returns the stored plan and its number of rows, if runs of it have been made and the command
-// will resume it. It leaves reporting a bad file to open.
-func (s *Sheet) Begun() (stored Schedule, rows int) {
-	data, _ := textfile.Read(s.planPath(), maxPlanBytes)
-	if !osfile.Exists(s.CSV()) || json.Unmarshal(data, &stored) != nil || s.startsOver(stored) {
-		return Schedule{}, 0
-	}
-	if l, err := ladder.ReadFigures(s.CSV()); err == nil {
-		rows = len(l.Rows)
-	}
-	return stored, rows
+// sheetPlan is the file NAME.plan, from which the report page takes the command that repeats a sweep.
+type sheetPlan struct {
+	Product string `json:"product"`
+	Schedule
+	Knobs []string `json:"knobs"`
+	// Settings are the plan's other options, such as the fleet.
+	Settings []string `json:"settings"`
 }
 
 const maxPlanBytes = 1 << 20
 
-func (s *Sheet) planPath() string { return filepath.Join(s.Dir, s.Name+".plan") }
-
-func (s *Sheet) open(p *Plan, settings []string) (results []Result, err error) {
-	if err := s.Validate(); err != nil {
+// newSheet returns that of the command's subject. A schedule without a seed gets the one of the plan that
+// the command resumes, or else a new one.
+func (c *Command) newSheet(s *Subject, schedule Schedule) (*Sheet, error) {
+	if err := schedule.Validate(); err != nil {
 		return nil, exit.Usagef("%w", err)
 	}
-	s.Settings = append([]string{}, slices.DeleteFunc(settings, func(setting string) bool {
-		name, _, _ := strings.Cut(setting, "=")
-		return slices.ContainsFunc(s.Knobs, func(k string) bool { return strings.HasPrefix(k, name+"=") })
-	})...)
-	stored, err := s.lock()
-	defer func() {
-		if err != nil {
-			filelock.Close(s.file)
-		}
-	}()
-	if err == nil && stored != nil && s.startsOver(*stored) {
-		err = s.archive(p.Progress)
-	} else if err == nil && stored != nil {
-		s.Seed = cmp.Or(s.Seed, stored.Seed)
-		results, err = s.resume(p, *stored)
+	stem := filepath.Join(s.Engine.Out, c.Name())
+	sheet := &Sheet{
+		Schedule: schedule, Knobs: s.Knobs, product: s.Product, stem: stem, repeatOf: map[string]int{},
+		journal: &Journal{Path: stem + ".csv.journal", Keep: true, Replay: c.Options.On(option.RAFTRIG_REPLAY)},
 	}
-	if _, missing := os.Stat(s.CSV()); err != nil || missing == nil {
-		return results, err
+	if stored, runs := sheet.begun(); runs > 0 && sheet.Seed == 0 {
+		sheet.Seed, _ = strconv.ParseUint(option.Set{}.With(stored...).Text(option.SEED), 10, 64)
 	}
-	for s.Seed == 0 {
-		s.Seed = rand.Uint64() >> 32 // short enough to type again
+	for sheet.Seed == 0 {
+		sheet.Seed = rand.Uint64() >> 32 // short enough to type again
 	}
-	s.left = s.Slots()
-	return nil, s.store()
+	for _, slot := range sheet.Slots() {
+		sheet.repeatOf[slot.Kind()] = slot.Repeat
+	}
+	return sheet, nil
 }
 
-// store writes NAME.plan.
-func (s *Sheet) store() error {
-	public := s.Schedule
-	public.Knobs, public.Settings = sealed(s.Knobs), sealed(s.Settings)
-	data, err := json.Marshal(public)
-	if err = cmp.Or(err, s.file.Truncate(0)); err == nil {
-		_, err = s.file.WriteAt(append(data, '\n'), 0)
-	}
-	return errors.Join(err, s.file.Sync())
+// Name is that of the sheet's files, without their suffixes.
+func (s *Sheet) Name() string { return filepath.Base(s.stem) }
+
+// CSV returns the path of the rows.
+func (s *Sheet) CSV() string { return s.stem + ".csv" }
+
+// Chart returns the path of their chart.
+func (s *Sheet) Chart() string { return s.stem + ".svg" }
+
+func (s *Sheet) planPath() string { return s.stem + ".plan" }
+
+// RunsDone returns the number of runs that the command would resume from.
+func (s *Sheet) RunsDone() int {
+	_, runs := s.begun()
+	return runs
 }
 
-// lock opens NAME.plan for this process alone, and returns its schedule, if it has one.
-func (s *Sheet) lock() (*Schedule, error) {
-	path := s.planPath()
-	_, noRows := os.Stat(s.CSV())
-	if info, err := os.Stat(path); noRows == nil && (err != nil || info.Size() == 0) {
-		return nil, exit.Usagef("%s exists without its plan, %s, and was not changed: %s", s.CSV(), path, otherName)
+// begun returns the settings and the number of runs of the plan that the command would resume. It changes no
+// file. A user who deletes the CSV file of an unfinished plan wants to start over.
+func (s *Sheet) begun() (settings []string, runs int) {
+	stored := peekLog[journalEntry](s.journal.Path)
+	if settings, ok := s.journal.resumable(stored); ok && exists(s.CSV()) {
+		return settings, len(stored.entries)
 	}
-	err := os.MkdirAll(s.Dir, 0o755)
-	if err == nil {
-		s.file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("OUT: %w", err)
-	}
-	if unix.Flock(int(s.file.Fd()), unix.LOCK_EX|unix.LOCK_NB) != nil {
-		return nil, fmt.Errorf("%s is in use by another process: wait for it to finish", path)
-	}
-	data, err := textfile.ReadFrom(s.file, maxPlanBytes)
-	if err == nil && len(data) == 0 {
-		return nil, nil
-	}
-	stored := new(Schedule)
-	if err = cmp.Or(err, json.Unmarshal(data, stored)); err == nil && (stored.Validate() != nil || stored.Seed == 0) {
-		err = errors.New("it needs rates, repeats and a seed")
-	}
-	if err != nil {
-		return nil, exit.Usagef("%s is not a plan (%v), and was not changed: %s", path, err, otherName)
-	}
-	return stored, nil
+	return nil, 0
 }
 
-// resume returns the stored plan's runs. Only a plan that has made a run must be the same.
-func (s *Sheet) resume(p *Plan, stored Schedule) ([]Result, error) {
-	var rows []ladder.Row
-	if _, err := os.Stat(s.CSV()); !errors.Is(err, fs.ErrNotExist) {
-		l, err := ladder.ReadFigures(s.CSV())
-		if err != nil {
-			return nil, err
-		}
-		rows = l.Rows
-	}
-	s.left = stored.Slots()
-	var results []Result
-	var lost []int
-	for _, row := range rows {
-		slot := Slot{Rate: row.Offered, Repeat: row.Repeat}
-		if s.index(slot.Kind()) < 0 {
-			return nil, exit.Usagef("%s:%d: %s is not in this plan or appears twice; the file was not changed: %s", row.File, row.Line, slot.Kind(), otherName)
-		}
-		row.Record = row.RecordPath()
-		run, err := record.Read(row.Record)
-		r := Result{Result: engine.Result{Run: run, Row: row}, Subject: p.Subjects[0], Kind: slot.Kind()}
-		if err != nil && s.NeedsRecords && Violation(r.Result) == nil {
-			if err := p.repeat(err); err != nil {
-				return nil, err
-			}
-			lost = append(lost, row.Line)
-			continue
-		}
-		s.done(r.Kind)
-		results = append(results, r)
-	}
-	unlisted, err := s.unlisted(stored.Product, p.Subjects[0])
-	if err != nil || rows == nil && unlisted == nil {
-		return nil, err
-	}
-	if stored.Settings == nil {
-		stored.Settings = s.Settings
-		noteOlder(p.Progress, s.file.Name())
-	}
-	if d := differences(s.Product, stored.options(), s.options(), p.Progress); d != "" {
-		return nil, otherPlan(s.file.Name(), d)
-	}
-	if err := s.remove(lost, len(rows)); err != nil {
-		return nil, err
-	}
-	for _, r := range unlisted {
-		if err := s.add(r); err != nil {
-			return nil, err
-		}
-	}
-	return append(results, unlisted...), nil
+// settings returns what a resumed plan must keep: the schedule, the knobs, and the other settings.
+func (s *Sheet) settings(others []string) []string {
+	rates := listing.JoinFunc(s.Rates, ",", ladder.FormatRate)
+	schedule := Settings("PRODUCT", s.product, option.RATES, rates, option.REPEATS, s.Repeats, option.SEED, s.Seed)
+	return slices.Concat(schedule, s.Knobs, s.withoutKnobs(others))
 }
 
-// unlisted finds runs that finished, but got no row because the command was killed.
-func (s *Sheet) unlisted(product string, subject *Subject) (results []Result, err error) {
-	began, err := s.file.Stat()
-	if err != nil {
-		return nil, err
-	}
-	files, err := os.ReadDir(s.Dir)
-	slots := slices.Clone(s.left)
-	for _, file := range files {
-		info, _ := file.Info()
-		name := file.Name()
-		if len(slots) == 0 || info == nil || info.ModTime().Before(began.ModTime()) ||
-			!strings.Contains(name, "-open-") || !strings.HasSuffix(name, ".json") || strings.HasSuffix(name, ".partial.json") {
-			continue
-		}
-		path := filepath.Join(s.Dir, name)
-		run, err := record.Read(path)
-		if err != nil || run.Product != product {
-			continue
-		}
-		row := ladder.FromRun(run)
-		row.Record = path
-		if i := slices.IndexFunc(slots, func(x Slot) bool { return x.Seed == run.Knobs.Seed && x.Rate == row.Offered }); i >= 0 && !row.Interrupted() && !s.listed(files, name) {
-			results = append(results, Result{Result: engine.Result{Run: run, Row: row}, Subject: subject, Kind: slots[i].Kind()})
-			slots = slices.Delete(slots, i, i+1)
-		}
-	}
-	return results, err
+func (s *Sheet) withoutKnobs(settings []string) []string {
+	return slices.DeleteFunc(append([]string{}, settings...), func(setting string) bool { return hasSetting(s.Knobs, setting) })
 }
 
-// listed reports whether a record has a row in a sheet, such as that of another plan with
-// the same seed.
-func (s *Sheet) listed(files []fs.DirEntry, name string) bool {
-	return slices.ContainsFunc(files, func(file fs.DirEntry) bool {
-		other, ok := strings.CutSuffix(file.Name(), ".plan")
-		if !ok {
-			return false
-		}
-		rows, _ := textfile.Read(filepath.Join(s.Dir, other+".csv"), 64<<20) // without rows it lists nothing
-		return bytes.Contains(rows, []byte(name))
-	})
+// hasSetting reports whether any of the settings has the same name as that one.
+func hasSetting(settings []string, setting string) bool {
+	name, _, _ := strings.Cut(setting, "=")
+	return slices.ContainsFunc(settings, func(other string) bool { return strings.HasPrefix(other, name+"=") })
 }
 
-// remove deletes lines of the CSV file, which has that many rows, so that their runs are
-// made again.
-func (s *Sheet) remove(lines []int, rows int) error {
-	switch len(lines) {
-	case 0:
-		return nil
-	case rows:
-		return os.Remove(s.CSV())
-	}
-	data, err := os.ReadFile(s.CSV())
+// start begins a new plan. The files of an earlier one get the first free name NAME.N, and its records
+// stay where its rows expect them. Files that no plan has written are refused.
+func (s *Sheet) start(settings []string, notes io.Writer) error {
+	earlier, err := s.earlierPlan()
 	if err != nil {
 		return err
 	}
-	var kept []byte
-	for i, line := range slices.Collect(bytes.Lines(data)) {
-		if !slices.Contains(lines, i+1) {
-			kept = append(kept, line...)
+	if exists(s.CSV()) {
+		if earlier == nil {
+			return exit.Usagef("%s exists without its plan, %s, and was not changed: %s", s.CSV(), s.planPath(), otherName)
+		}
+		if err := s.archive(earlier, notes); err != nil {
+			return err
 		}
 	}
-	return record.WriteFile(s.CSV(), kept)
+	data, err := json.Marshal(sheetPlan{s.product, s.Schedule, sealed(s.Knobs), sealed(s.withoutKnobs(settings))})
+	if err != nil {
+		return err
+	}
+	return record.WriteFile(s.planPath(), append(data, '\n'))
 }
 
-func (s *Sheet) index(kind string) int {
-	return slices.IndexFunc(s.left, func(x Slot) bool { return x.Kind() == kind })
-}
-
-func (s *Sheet) done(kind string) { s.left = slices.Delete(s.left, s.index(kind), s.index(kind)+1) }
-
-func (s *Sheet) add(r Result) error {
-	row := r.Row
-	row.Repeat, row.Record = s.left[s.index(r.Kind)].Repeat, filepath.Base(row.Record)
-	err := ladder.Append(s.CSV(), row)
+// earlierPlan returns the contents of NAME.plan, or nil if it has none.
+func (s *Sheet) earlierPlan() ([]byte, error) {
+	data, err := textfile.Read(s.planPath(), maxPlanBytes)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(data) == 0 {
+		return nil, nil
+	}
+	var plan sheetPlan
 	if err == nil {
-		s.done(r.Kind)
+		err = json.Unmarshal(data, &plan)
 	}
-	return err
+	if err == nil && (plan.Validate() != nil || plan.Seed == 0) {
+		err = errors.New("it needs rates, repeats and a seed")
+	}
+	if err != nil {
+		return nil, exit.Usagef("%s is not a plan (%v), and was not changed: %s", s.planPath(), err, otherName)
+	}
+	return data, nil
 }
 
-func (s *Sheet) path() string { return s.CSV() }
-
-func (s *Sheet) close(reported, unfinished bool) (err error) {
-	if s.Ended = reported && !unfinished && len(s.left) > 0; s.Ended {
-		err = s.store()
+func (s *Sheet) archive(plan []byte, notes io.Writer) error {
+	stem := freeName(s.stem, ".plan", ".csv", ".svg")
+	if err := record.WriteFile(stem+".plan", plan); err != nil {
+		return err
 	}
-	return errors.Join(err, filelock.Close(s.file))
+	if err := os.Rename(s.CSV(), stem+".csv"); err != nil {
+		return err
+	}
+	fmt.Fprintf(notes, "note: the earlier results are now in %s.csv\n", stem)
+	if owned.Chart.At(s.Chart()) {
+		return os.Rename(s.Chart(), stem+".svg")
+	}
+	return nil
+}
+
+// resume returns the results of the journal's entries, and gives the CSV file exactly their rows. The two
+// differ if a crash came between an entry and its row, or if a run must be made again. A row that no entry
+// accounts for is the user's, so the file is then refused.
+func (s *Sheet) resume(entries []journalEntry, subjects []*Subject, notes io.Writer) ([]Result, error) {
+	stored, err := ladder.ReadFigures(s.CSV())
+	if err != nil {
+		return nil, err
+	}
+	listed, substitutes := map[string]bool{}, map[string]ladder.Row{}
+	for _, e := range entries {
+		listed[recordName(e.Record)] = true
+	}
+	for _, row := range stored.Rows {
+		name := recordName(row.Record)
+		if !listed[name] {
+			slot := Slot{Rate: row.Offered, Repeat: row.Repeat}
+			return nil, exit.Usagef("%s:%d: %s is not in this plan; the file was not changed: %s", row.File, row.Line, slot.Kind(), otherName)
+		}
+		if s.RowsSuffice {
+			substitutes[name] = row
+		}
+	}
+	results, err := s.journal.results(entries, subjects, substitutes, notes)
+	sameRun := func(row ladder.Row, r Result) bool { return recordName(row.Record) == recordName(r.Row.Record) }
+	if err != nil || slices.EqualFunc(stored.Rows, results, sameRun) {
+		return results, err
+	}
+	return results, s.rewrite(results)
+}
+
+func (s *Sheet) rewrite(results []Result) error {
+	if len(results) == 0 {
+		return os.Remove(s.CSV())
+	}
+	// The file is replaced at once, because without it the plan would start over.
+	rewritten := s.CSV() + ".new"
+	if err := os.Remove(rewritten); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	for _, r := range results {
+		if err := ladder.Append(rewritten, s.row(r)); err != nil {
+			return err
+		}
+	}
+	return os.Rename(rewritten, s.CSV())
+}
+
+// recordName identifies a record in its folder, also after it has been compressed.
+func recordName(path string) string { return textfile.Stem(filepath.Base(path)) }
+
+// add appends the row of a run.
+func (s *Sheet) add(r Result) error { return ladder.Append(s.CSV(), s.row(r)) }
+
+func (s *Sheet) row(r Result) ladder.Row {
+	row := r.Row
+	row.Repeat, row.Record = s.repeatOf[r.Kind], filepath.Base(row.Record)
+	return row
 }

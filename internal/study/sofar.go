@@ -35,7 +35,7 @@ func (p *Plan) soFar() terminal.Panel {
 
 // medians has a row for each subject, kind of run and load.
 func (p *Plan) medians() [][]string {
-	_, scheduled := p.Log.(*Sheet) // its kinds only number the repeats
+	scheduled := p.Sheet != nil // its kinds only number the repeats
 	kindOf := func(r Result) string {
 		if scheduled || strings.HasPrefix(r.Kind, "{") { // JSON is for the log
 			return ""

@@ -25,7 +25,7 @@ func (p *Plan) problems() error {
 					texts = append(texts, OneLine(left))
 				}
 			}
-			retry = retry || s.retryable() && p.Log != nil
+			retry = retry || s.retryable() && p.Journal != nil
 			usage = usage && s.Changed() && len(s.Problems) == 1 && errors.As(s.Problems[0], new(rig.UsageError))
 		}
 	}

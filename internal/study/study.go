@@ -45,7 +45,7 @@ type Recoverer interface {
 
 // Job is a run to make.
 type Job struct {
-	// Kind identifies the run in the log. Runs of one kind differ only in rate and window.
+	// Kind identifies the run in the journal. Runs of one kind differ only in rate and window.
 	Kind string
 	// Order ranks the subjects' next jobs: the lowest runs first, then the first subject's.
 	Order []int
@@ -115,8 +115,10 @@ type Plan struct {
 	Cluster  Cluster
 	// Quick marks the records of its runs.
 	Quick bool
-	// Log stores the finished runs. Without one, the plan cannot resume.
-	Log Log
+	// Journal stores the finished runs. Without one, the plan cannot resume.
+	Journal *Journal
+	// Sheet also gets each run as a row. It may be nil.
+	Sheet *Sheet
 	// Settings are the strategy's options, as NAME=value. The subjects' are added to them.
 	Settings []string
 	// Servers returns equal values for the kinds of runs that start equal servers. If it is
@@ -131,23 +133,12 @@ type Plan struct {
 	// Progress receives the strategy's progress and the runner's notes.
 	Progress io.Writer
 
-	// open is set while the log is, and reported once the strategy has returned its result.
+	// open is set while the journal is, and reported once the strategy has returned its result.
 	open, reported bool
-	// failures are not in the log yet.
+	// failures are not in the journal yet.
 	failures []Result
 	// skipped has the text of every failure of an optional job.
 	skipped []string
-}
-
-// Log stores the finished runs of a plan. It is a [Journal] or a [Sheet].
-type Log interface {
-	// open returns the stored runs, and refuses those of other settings.
-	open(p *Plan, settings []string) ([]Result, error)
-	add(Result) error
-	// path is that of the file that lists the runs.
-	path() string
-	// close ends the log. unfinished means that the same command could add results.
-	close(reported, unfinished bool) error
 }
 
 var (
@@ -155,7 +146,7 @@ var (
 	ErrInvalid = errors.New("no run is VALID")
 	// ErrNoRun is the error of a plan whose subjects support none of its runs.
 	ErrNoRun = errors.New("nothing could be measured: no product supports the selected runs")
-	// ErrUnreported means that a subject's failure left nothing to print. The log then stays.
+	// ErrUnreported means that a subject's failure left nothing to print. The journal then stays.
 	ErrUnreported = errors.New("no result was reported")
 	// ErrUnmade is wrapped by the error of a plan that measured fewer faults than it has.
 	ErrUnmade = errors.New("steps were not made")

@@ -48,7 +48,6 @@ type Subject struct {
 	command  string
 	// shortened means that the WARMUP in Knobs is the plan's, and not the user's.
 	shortened bool
-	older     *olderPlan
 	variant   []option.Var               // the options that select its Variant
 	first     map[string]record.Identity // by scope
 }
@@ -75,6 +74,9 @@ func (s *Subject) Violated() bool { return s.violated }
 func (s *Subject) Changed() bool {
 	return errors.As(s.cause, new(changeError))
 }
+
+// retryable reports whether the same command could add to its results.
+func (s *Subject) retryable() bool { return s.Unfinished && !s.violated }
 
 // Count returns the number of results of a kind.
 func (s *Subject) Count(kind string) int {

@@ -24,6 +24,7 @@ func TestJSONResults(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(storedCommands(release))) {
 		t.Run(name, func(t *testing.T) {
 			c := releasedResults(t, release)
+			c.adoptPlans()
 			cmd, stderr := c.command(storedCommand(t, release, name)...), new(strings.Builder)
 			cmd.Stderr, cmd.Env = stderr, append(cmd.Env, replay)
 			out, err := cmd.Output()

@@ -85,6 +85,7 @@ func TestConfiguredServers(t *testing.T) {
 			}
 			c.unpack("1ecc5123/data/" + name + ".tar.gz")
 			c.relocate("run/*/cluster", "run/*/*setup")
+			c.adoptPlans()
 			stored := matching(t, c.dir, "results/*/*.json")[0]
 			was := must(record.Read(stored))
 			keepsValues(t, name, keyed(contents(stored)), was)

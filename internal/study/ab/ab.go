@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"raftrig/internal/analysis/stats"
@@ -39,7 +37,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	if a == b && c.FullName() == "ab" {
 		return nil, exit.Usagef("A and B are the same: give a difference, as in B=../my-raft, or a NAME to compare a build with itself")
 	}
-	var optional []string // a plan without them has the settings of earlier releases
+	var optional []string
 	if t.threshold != nil {
 		optional = study.Settings(option.THRESHOLD, t.threshold)
 	}
@@ -49,10 +47,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	return c.Execute(ctx, &study.Plan{
 		Strategy: t, Subjects: []*study.Subject{&t.a, &t.b}, Cluster: study.PerRun, Invalid: unmadeSteps,
 		Settings: append(study.Settings(option.A, a, option.B, b, option.PAIRS, t.Pairs), optional...),
-		Log: &study.Journal{
-			Path:   filepath.Join(product.Engine.Out, c.Name()+".journal"),
-			Legacy: strings.Join(slices.Concat([]string{product.Product, fmt.Sprint(t.Pairs), a, b}, product.Knobs, optional), " | "),
-		},
+		Journal:  &study.Journal{Path: filepath.Join(product.Engine.Out, c.Name()+".journal")},
 	})
 }
 

@@ -5,7 +5,6 @@ package choose
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -47,21 +46,15 @@ type Strategy struct {
 	// cpuOnly limits the part throughput to the runs that give the CPU cost of a write.
 	cpuOnly  bool
 	products []*product
-	// legacy is how older journals end their first line.
-	legacy string
 }
 
 // Configure checks the settings, fills in their defaults, and decides what is measured.
 func (c *Strategy) Configure(knobs []string) error {
-	if c.Only != "" || c.Runs != 0 || c.Window != results.MinWindow {
-		c.legacy = fmt.Sprintf(" only=%s confirm=%d window=%v", c.Only, c.Runs, c.Window)
-	}
 	return cmp.Or(c.selectParts(knobs), c.configureSearch())
 }
 
-// Plan returns the plan for these products, whose knobs include the SLO.
-func (c *Strategy) Plan(ctx context.Context, subjects []*study.Subject, knobs []string, journal string) *study.Plan {
-	legacy := fmt.Sprintf("%d true %t %s %s %s %s%s", c.Turns, c.Long, c.Figures, subjects[0].Place(), study.Names(subjects), strings.Join(knobs, " "), c.legacy)
+// Plan returns the plan for these products.
+func (c *Strategy) Plan(ctx context.Context, subjects []*study.Subject, journal string) *study.Plan {
 	for _, s := range subjects {
 		p := newProduct(s)
 		var err error
@@ -76,7 +69,7 @@ func (c *Strategy) Plan(ctx context.Context, subjects []*study.Subject, knobs []
 		c.products = append(c.products, p)
 	}
 	plan := &study.Plan{
-		Strategy: c, Subjects: subjects, Cluster: study.PerRun, Log: &study.Journal{Path: journal, Legacy: legacy},
+		Strategy: c, Subjects: subjects, Cluster: study.PerRun, Journal: &study.Journal{Path: journal},
 		Servers: func(name string) string { return kinds[name].servers() }, Auxiliary: auxiliary,
 		Settings: study.Settings(option.PRODUCTS, study.Names(subjects), option.ONLY, strings.Join(slices.Sorted(slices.Values(c.parts)), ","),
 			option.TURNS, c.Turns, option.CONFIRM, c.Runs, option.WINDOW, c.Window, option.FIGURES, c.Figures),

@@ -49,7 +49,6 @@ func run(ctx context.Context, c *study.Command, s *Strategy, turns int) (render.
 	s.Turns = c.Count(option.TURNS, turns, minTurns, 1000)
 	s.Runs = c.Count(option.CONFIRM, 0, results.MinRuns, 100)
 	s.Window, s.Limit = c.Window(results.MinWindow), c.Duration(option.TIME_LIMIT, 0)
-	full := *s
 	s.Quick = c.Quick()
 	if err := s.Configure(c.Knobs); err != nil {
 		return nil, err
@@ -63,17 +62,7 @@ func run(ctx context.Context, c *study.Command, s *Strategy, turns int) (render.
 		return nil, err
 	}
 	s.Reads = subjects[0].Reads()
-	plan := s.Plan(ctx, subjects, c.Knobs, c.Path("results/choose", c.Name()+".journal"))
-	// Up to release aefe450, QUICK only set the default of TURNS, and its plan had the full one's name.
-	if s.Quick && !study.Resumes(plan) && full.Configure(c.Knobs) == nil {
-		full.Floor, full.Reads = s.Floor, s.Reads
-		journal := c.Path("results/choose", c.FullName()+".journal")
-		if begun := full.Plan(ctx, subjects, c.Knobs, journal); study.Resumes(begun) {
-			c.Notef("resuming %s, which has these settings and a slower method: for a quick search, give another NAME", journal)
-			plan, c.Options = begun, c.Options.With(option.QUICK.Is(0))
-		}
-	}
-	return c.Execute(ctx, plan)
+	return c.Execute(ctx, s.Plan(ctx, subjects, c.Path("results/choose", c.Name()+".journal")))
 }
 
 func parseSLO(text string) (record.SLO, error) {

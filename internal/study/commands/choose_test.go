@@ -128,23 +128,12 @@ func TestChooseRetriesWhatFailed(t *testing.T) {
 	l.raftrig(line).expect(exit.Failure, `^fast sustains .* met in 3 of 3 runs`,
 		`^slow has no confirmed rate at p99<5ms\n  a run failed\n(  closed loop: 1k/s; CPU per request .*\n){2}  error: no node leads$`,
 		`^raftrig: slow: no node leads; the same command retries what failed$`)
-	unfinished, _ := os.ReadFile(l.path("results/choose/choose.journal"))
 	fast := l.count("^fast")
 	l.before = nil
 	l.raftrig(line+" FORMAT=json").expect(0, `(?s)"window_s": 30,.*"window_s": 30,`)
 	if l.count("^fast") != fast || l.count("^slow closed") != 2 || l.exists("results/choose/choose.journal") {
 		t.Errorf("runs: %q", l.made)
 	}
-
-	// The journal of a version without confirmation supplies the search runs.
-	old := `"8 true false  e3b0c442 slow fast SLO=p99<5ms only=rate confirm=0 window=30s"` + "\n"
-	for entry := range strings.Lines(string(unfinished)) {
-		if entry, _, ok := strings.Cut(entry, `,"took_s"`); ok && !strings.Contains(entry, "confirm") {
-			old += entry + "}\n"
-		}
-	}
-	l.write("results/choose/choose.journal", old)
-	l.raftrig(line).expect(0, "^fast sustains ", "!^fast search", "^fast confirm")
 }
 
 func TestChooseVoidsAViolatingProduct(t *testing.T) {

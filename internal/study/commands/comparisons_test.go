@@ -275,7 +275,7 @@ func TestPlanWithoutRunsBlocksNoOther(t *testing.T) {
 	})
 }
 
-// A record is recovered by its seed, but not from another plan that was given the same one.
+// Two plans with one seed make the same runs in one folder, and neither takes the other's.
 func TestPlansWithOneSeedStayApart(t *testing.T) {
 	e := example{newLab(t), option.ComparisonNamed("sweep")}
 	e.running = true
@@ -296,17 +296,6 @@ func TestNameStaysInResults(t *testing.T) {
 			t.Errorf("files %v, runs %q", files, e.made)
 		}
 	})
-}
-
-func TestOlderJournalNamesTheChange(t *testing.T) {
-	l := newLab(t)
-	const line = "choose PRODUCTS=slow TURNS=8 SLO="
-	l.write("results/choose/choose.journal", `"8 true false  e3b0c442 slow SLO=p99<5ms"`+"\n"+`{"product":"slow","kind":"closed","record":"gone"}`+"\n")
-	l.raftrig(line+"p99<6ms").expect(exit.Usage, `\(it was started with SLO=p99<5ms, not SLO=p99<6ms\): choose another name`)
-	l.write(".env", "RTT=1ms\n")
-	l.raftrig(line+"p99<5ms").expect(exit.Usage, `\(.env has changed\): choose another name`)
-	l.write(".env", "")
-	l.raftrig(line+"p99<5ms").expect(0, "gone.* that run does not count")
 }
 
 // Every comparison has a function and a target of make.

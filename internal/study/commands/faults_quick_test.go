@@ -30,14 +30,6 @@ func TestQuickFaults(t *testing.T) {
 	l.raftrig("faults fast QUICK=1").expect(exit.Failure, "^VIOLATED", "^raftrig: ")
 }
 
-func TestQuickPlanKeepsItsFormerScript(t *testing.T) {
-	t.Setenv("RAFTRIG_REPLAY", "1") // a finished plan then resumes, as an interrupted one does
-	l := newLab(t)
-	l.write("former", "calm kill leader for 10s; calm cut leader for 8s; calm kill leader for 10s; calm kill nodes for 1s")
-	l.raftrig("faults slow QUICK=1 FAULTS=@ROOT/former").expect(0)
-	l.raftrig("faults slow QUICK=1").expect(0, "^cut leader for 8s ", "!from nodes")
-}
-
 func TestEstimateWithoutACluster(t *testing.T) {
 	short.Skip(t, "it runs make")
 	l := newLab(t)

@@ -69,7 +69,6 @@ func TestStatusOfAFaultScript(t *testing.T) {
 }
 
 func TestDefaultScriptsKeepToTheDurability(t *testing.T) {
-	t.Setenv("RAFTRIG_REPLAY", "1") // a finished plan then resumes, as an interrupted one does
 	for args, kills := range map[string]bool{
 		"DURABLE=memory": false, "QUICK=1 DURABLE=memory": false, "DURABLE=written": true, "QUICK=1": true,
 		"DURABLE=memory FAULTS=@ROOT/mine": true,
@@ -81,9 +80,6 @@ func TestDefaultScriptsKeepToTheDurability(t *testing.T) {
 		if regexp.MustCompile("kill|fill-disk").MatchString(load) != kills || !strings.Contains(load, "cut leader") ||
 			strings.Contains(o.stderr, "skipped: calm kill leader for 10s: requires DURABLE=written") == kills {
 			t.Errorf("%s: %s\n%s", args, load, o.stdout)
-		}
-		if strings.Contains(args, "FAULTS") { // releases stored such a plan for the default script
-			l.raftrig("faults slow REPEATS=1 DURABLE=memory").expect(0, "!skipped")
 		}
 	}
 }

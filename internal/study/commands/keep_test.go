@@ -4,7 +4,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"raftrig/internal/option"
@@ -97,33 +96,9 @@ func TestClusterLeftBehindIsNamed(t *testing.T) {
 	e.run().expect(exit.Failure, "^raftrig: slow: the build .*"+left)
 }
 
-func TestOlderABJournalHasNoFleet(t *testing.T) {
-	l := newLab(t)
-	l.write("results/slow/ab.journal", `"slow | 7 |  | -P50=500 | MODE=closed"`+"\n"+`{"b":true,"record":"gone"}`+"\n")
-	l.raftrig("ab slow PAIRS=7 B=-P50=500 MODE=closed").expect(0, "ab.journal is from an older version, so ENDPOINTS and RTT cannot be checked")
-}
-
 func TestOperationsWithoutRuns(t *testing.T) {
 	l := newLab(t)
 	l.raftrig("operations PRODUCTS=none").expect(exit.Failure, "no product is left to measure: raftrig doctor")
 	l.fixed = true
 	l.raftrig("operations PRODUCTS=slow ONLY=replace-leader").expect(exit.Invalid, "its members are fixed", ": nothing could be measured", "!no run is VALID")
-}
-
-// Releases up to ff81f9e2 stored an alias of .env by its own name.
-func TestPlanWithAnAliasResumes(t *testing.T) {
-	l := newLab(t)
-	const line, journal = "ab slow PAIRS=7 B=-P50=500 MODE=closed", "results/slow/ab.journal"
-	l.write(".env", "SYNC=1\nELECTION=1500\n")
-	l.edit = func(study.Job, *record.Run) { l.interrupt() }
-	l.raftrig(line).expect(exit.Interrupted, "runs done: 1")
-	text, _ := os.ReadFile(l.path(journal))
-	older := strings.NewReplacer("DURABLE=synced", "SYNC=1", "ELECTION_TIMEOUT=1500ms", "ELECTION=1500").Replace(string(text))
-	if strings.Count(older, "SYNC=1")+strings.Count(older, "ELECTION=1500") != 2 {
-		t.Fatal(older)
-	}
-	l.write(journal, older)
-	l.raftrig(line).expect(exit.Interrupted, "runs done: 2")
-	l.write(".env", "KEEP=1\nELECTION=1500\n")
-	l.raftrig(line).expect(exit.Usage, "DURABLE is written, not synced")
 }

@@ -119,19 +119,6 @@ func TestQuickMarksItsRecords(t *testing.T) {
 	}
 }
 
-// Older releases stored a quick plan as one with these turns.
-func TestQuickResumesOnlyTheSameOlderPlan(t *testing.T) {
-	for _, turns := range []string{"8", "12"} {
-		l, line := newLab(t), "choose SLO=p99<5ms TURNS="+turns+" PRODUCTS="
-		l.edit = func(study.Job, *record.Run) { l.interrupt() }
-		l.raftrig(line + "slow").expect(exit.Interrupted)
-		l.edit = nil
-		l.raftrig(line+"fast QUICK=1").expect(0, "quick: left out", "!note: resuming")
-		l.raftrig(line+"slow QUICK=1 SIZE=64").expect(0, "quick: left out", "!note: resuming")
-		l.raftrig(line+"slow QUICK=1").expect(0, "!quick: left out", "note: resuming", "runs done: 1;")
-	}
-}
-
 func TestQuickSearchHasANote(t *testing.T) {
 	l := newLab(t)
 	l.raftrig("faults slow QUICK=1 FAULTS=random").expect(exit.Invalid, "^quick: left out: 8 of 10 minutes.*; reducing")

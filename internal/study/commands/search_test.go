@@ -2,11 +2,9 @@ package commands
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
-	"raftrig/internal/fault"
 	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/private"
@@ -62,17 +60,4 @@ func TestFailOnEndsScript(t *testing.T) {
 		run.Proof.Serves, run.Proof.Recovers = record.Property{Result: record.Failed}, record.Property{Result: record.Passed}
 	}
 	l.raftrig("faults slow NAME=other FAIL_ON=recovers").expect(0)
-}
-
-// Release d9af7b7 stored plans in today's format, with a default script that had no delay.
-func TestPlanKeepsItsDefaultScript(t *testing.T) {
-	t.Setenv("RAFTRIG_REPLAY", "1") // a finished plan then resumes, as an interrupted one does
-	l := newLab(t)
-	released, _, _ := strings.Cut(fault.DefaultScript, "\ncalm heal\n+0s delay")
-	path := filepath.Join(t.TempDir(), "released.faults")
-	if err := os.WriteFile(path, []byte(released), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	l.raftrig("faults slow REPEATS=1 FAULTS=@" + path).expect(0)
-	l.raftrig("faults slow REPEATS=1").expect(0, "planned with a shorter script")
 }

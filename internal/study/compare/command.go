@@ -39,8 +39,9 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	if y.Repeats > 1 { // older journals lack it
 		settings = append(settings, option.REPEATS.Is(y.Repeats))
 	}
+	y.Grid = study.NewGrid(y.cells)
 	journal := &study.Journal{Path: c.Path("results/compare", c.Name()+".journal")}
-	return c.Execute(ctx, &study.Plan{Strategy: y, Subjects: y.subjects, Cluster: study.Shared, Log: journal, Settings: settings})
+	return c.Execute(ctx, &study.Plan{Strategy: y, Subjects: y.subjects, Cluster: study.Shared, Journal: journal, Settings: settings})
 }
 
 // Report implements study.Strategy.

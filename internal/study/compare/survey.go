@@ -38,6 +38,7 @@ const DefaultRate = figures.ModerateRate
 
 // Strategy measures each product on one fresh cluster.
 type Strategy struct {
+	*study.Grid
 	// Rate is the moderate load. The light load is a tenth of it.
 	Rate int64
 	// Only selects Parts; nil selects all.
@@ -51,37 +52,28 @@ type Strategy struct {
 	subjects []*study.Subject
 }
 
-// Next implements study.Strategy.
-func (y *Strategy) Next(s *study.Subject) (study.Job, bool) {
-	job, ok := y.next(s.Results)
-	job.Name, job.Progress = job.Kind, s.Name+" "+job.Kind+" "
-	return job, ok
-}
-
-func (y *Strategy) next(done []study.Result) (study.Job, bool) {
-	ceilings := done
-	for i, kind := range []string{light, moderate} {
-		if !y.measures(kind) {
-			continue
-		}
-		if len(ceilings) < y.Repeats {
-			// Uniform arrivals could lock phase with the product's batches.
-			load := spec.OpenLoop([]int64{max(1, y.Rate/10), y.Rate}[i])
-			load.Arrival.Set(loadgen.Poisson)
-			load.Warmup.Set(time.Second)
-			load.Measure.Set(y.Window)
-			return study.Job{Kind: kind, Load: load, Repeat: len(ceilings) > 0}, true
-		}
-		ceilings = ceilings[y.Repeats:]
+// cells returns a product's latency runs, and the next step of its search for the ceiling.
+func (y *Strategy) cells(s *study.Subject) (cells []study.Cell) {
+	add := func(cell study.Cell, window time.Duration) {
+		cell.Name, cell.Progress = cell.Kind, s.Name+" "+cell.Kind+" "
+		cell.Load.Warmup.Set(time.Second)
+		cell.Load.Measure.Set(window)
+		cells = append(cells, cell)
 	}
-	next := searchOf(ceilings).Next()
-	if !y.measures(ceiling) || next == 0 {
-		return study.Job{}, false
+	rates := map[string]int64{light: max(1, y.Rate/10), moderate: y.Rate}
+	for _, kind := range results.Where([]string{light, moderate}, y.measures) {
+		load := spec.OpenLoop(rates[kind])
+		load.Arrival.Set(loadgen.Poisson) // uniform arrivals could lock phase with the product's batches
+		for i := range y.Repeats {
+			add(study.Cell{Kind: kind, Load: load, Repeat: i > 0, OwnTime: true}, y.Window)
+		}
 	}
-	load := spec.ClosedLoop(next)
-	load.Warmup.Set(time.Second)
-	load.Measure.Set(y.Window / 2)
-	return study.Job{Kind: fmt.Sprint(ceiling, "-", next), Load: load}, true
+	steps := results.Where(s.Results, func(r study.Result) bool { return r.Kind != light && r.Kind != moderate })
+	if threads := searchOf(steps).Next(); y.measures(ceiling) && threads > 0 {
+		further := max(0, len(results.Loads)-len(steps)-1) // the search may end sooner
+		add(study.Cell{Kind: fmt.Sprint(ceiling, "-", threads), Load: spec.ClosedLoop(threads), Further: further}, y.Window/2)
+	}
+	return cells
 }
 
 func (y *Strategy) measures(part string) bool { return y.Only == nil || slices.Contains(y.Only, part) }
@@ -89,27 +81,6 @@ func (y *Strategy) measures(part string) bool { return y.Only == nil || slices.C
 // searchOf returns the steps of a subject's closed-loop runs.
 func searchOf(runs []study.Result) results.Search {
 	return results.Map(study.Records(runs), results.StepOf)
-}
-
-// Add implements study.Strategy.
-func (y *Strategy) Add(r study.Result) bool {
-	job, ok := y.next(r.Subject.Results)
-	return ok && job.Kind == r.Kind
-}
-
-// Ahead implements study.Strategy. A ceiling may take fewer runs.
-func (y *Strategy) Ahead(s *study.Subject) (work []study.Work) {
-	ceilings := len(s.Results)
-	for _, kind := range []string{light, moderate} {
-		if ceilings -= s.Count(kind); y.measures(kind) {
-			runs := y.Repeats - s.Count(kind)
-			work = append(work, study.Work{Kind: kind, Runs: runs, Repeats: min(runs, y.Repeats-1), Warmup: time.Second, Length: y.Window})
-		}
-	}
-	if y.measures(ceiling) {
-		work = append(work, study.Work{Runs: max(1, len(results.Loads)-ceilings), Warmup: time.Second, Length: y.Window / 2})
-	}
-	return work
 }
 
 // Progress implements study.Strategy.

@@ -47,7 +47,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 		option.START, s.Start, option.MAX_RATE, s.Max, option.RESOLUTION, s.Resolution, option.REPEATS, s.Repeats, option.RUNS, s.Runs, option.WINDOW, s.window,
 		"-ratio", s.limits.Ratio, "-achieved", s.limits.Achieved, "-drops", s.limits.Drops)} // stored journals have these names
 	if c.Options.Has(option.NAME) { // without one it cannot resume
-		p.Log = &study.Journal{Path: filepath.Join(s.subject.Engine.Out, c.Name()+".edge.journal")}
+		p.Journal = &study.Journal{Path: filepath.Join(s.subject.Engine.Out, c.Name()+".edge.journal")}
 	}
 	hasStart := s.Start > 0 // otherwise a closed-loop run gives the first rate
 	s.Start, s.most = max(1, s.Start), s.Runs

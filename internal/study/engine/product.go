@@ -108,7 +108,6 @@ func Differences(earlier record.Identity, nodes []Node) []record.Difference {
 		run.Cluster.Nodes = append(run.Cluster.Nodes, node)
 	}
 	now := run.Identity()
-	now.KeepOlderFingerprint(earlier)
 	return slices.DeleteFunc(earlier.Differences(now), func(d record.Difference) bool {
 		if d.Name == record.ExistingCluster && d.B == "" { // the status has no addresses
 			return true

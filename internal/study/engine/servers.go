@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -47,12 +46,6 @@ func (e *Engine) Unknown(ctx context.Context) string {
 		return err.Error()
 	}
 	return ""
-}
-
-// Place returns a hash of .env. Older journals identify the fleet by it.
-func (e *Engine) Place() string {
-	text, _ := os.ReadFile(filepath.Join(e.Root, ".env")) // without it, on this host
-	return fmt.Sprintf("%x", sha256.Sum256(text))[:8]
 }
 
 // Cold is for how long servers are slow after their start.

@@ -15,7 +15,7 @@ import (
 // Settings returns the options on which the results of runs depend, as sorted NAME=value,
 // wherever they were set. They are the knobs and the cluster's location, and with servers
 // also all that applies to starting and loading it. Builds are left to the records, except
-// for SERVER_VERSION. Stored plans are compared with this list, so its form must not change.
+// for SERVER_VERSION. A journal is compared with this list, so another form of it needs another journal format.
 func (e *Engine) Settings(servers bool) []string {
 	values := map[string]string{}
 	set := func(name, value string) {

@@ -14,7 +14,6 @@ import (
 	"raftrig/internal/fault"
 	"raftrig/internal/fault/faultcost"
 	"raftrig/internal/option"
-	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/report"
 	"raftrig/internal/results/proof"
@@ -34,11 +33,11 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	if option.IsSearch(c.Options.Text(option.FAULTS)) {
 		return runSearch(ctx, c)
 	}
-	sheet := &study.Sheet{NeedsRecords: true, Schedule: study.Schedule{
+	schedule := study.Schedule{
 		Rates:   []int64{rate(c)},
 		Repeats: c.Count(option.REPEATS, study.Default(c, fullFaultRuns, 1), 1, study.MaxRuns),
 		Seed:    c.Seed(),
-	}}
+	}
 	subject, properties, err := open(c)
 	if err != nil {
 		return nil, err
@@ -48,7 +47,11 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	}
 	c.Shorten(ctx, subject, quickFaultWarmup, study.ClientWindow)
 	subject.Executor = logKeeper{subject.Executor, subject.Engine, c.Progress, subject.Options()}
-	s := &faultRuns{Scheduled: c.Scheduled(sheet, subject), notes: c.Progress, quick: c.Quick(), untimed: subject.Options().On(option.UNTIMED)}
+	runs, err := c.Scheduled(subject, schedule)
+	if err != nil {
+		return nil, err
+	}
+	s := &faultRuns{Scheduled: runs, notes: c.Progress, quick: c.Quick(), untimed: subject.Options().On(option.UNTIMED)}
 	if c.Options.Has(option.FAIL_ON) || s.untimed {
 		s.failOn = properties
 	}
@@ -71,13 +74,12 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	if !c.Options.Has(option.FAIL_ON) && s.untimed && steps.OnlyWaits() { // liveness is checked only after a fault
 		s.failOn, _ = search.ParseProperties("safety")
 	}
-	s.Faults.Set(steps)
-	s.Length = scriptWindow(subject, steps)
-	sheet.Knobs = append(study.Without(sheet.Knobs, option.FAULTS), spec.Run{Load: spec.Load{Faults: s.Faults}}.Options()...)
+	s.window = scriptWindow(subject, steps)
+	s.SetFaults(steps, s.window)
 	p := s.Plan(s)
 	p.Tolerates, p.Invalid = s.tolerates, s.invalid
 	switch {
-	case running && steps.ChangesMembers() && sheet.Repeats > 1:
+	case running && steps.ChangesMembers() && s.Repeats > 1:
 		return nil, exit.Usagef("FAULTS: the script changes the members, so each run needs a new cluster: stop this one, or use REPEATS=1")
 	case !running:
 		p.Cluster = s.ownCluster(steps)
@@ -119,7 +121,9 @@ func checkable(c *study.Command, properties []string, subject *study.Subject) er
 
 // faultRuns repeats a fault script, and reports what each step cost.
 type faultRuns struct {
-	study.Scheduled
+	*study.Scheduled
+	// window is the usual length of a run's script.
+	window    time.Duration
 	notes     io.Writer
 	timelines string
 	answer    string
@@ -148,10 +152,10 @@ func (s *faultRuns) Next(subject *study.Subject) (study.Job, bool) {
 func (s *faultRuns) Progress(last *study.Result) string {
 	if last == nil {
 		ends := ""
-		if len(s.Left()) > 0 {
+		if len(s.Left(s.Subject)) > 0 {
 			ends = ", " + s.Subject.PlanEnds()
 		}
-		length := s.Subject.Options().Duration(option.WARMUP, 10*time.Second) + s.Length
+		length := s.Subject.Options().Duration(option.WARMUP, 10*time.Second) + s.window
 		return fmt.Sprintf("%s: %s of about %v, %d done, seed %d%s\n", s.CSV(), plural.Count(s.Repeats, "run"), length.Round(10*time.Second), len(s.Subject.Results), s.Seed, ends)
 	}
 	path := textfile.Stem(last.Row.Record) + ".svg"
@@ -164,9 +168,6 @@ func (s *faultRuns) Progress(last *study.Result) string {
 
 func (s *faultRuns) SoFar() [][]string {
 	runs := study.Records(s.Subject.Results)
-	if slices.Contains(runs, nil) {
-		return nil
-	}
 	return faultcost.SoFar(runs)
 }
 
@@ -175,7 +176,7 @@ func (s *faultRuns) Answer() string { return s.answer }
 
 func (s *faultRuns) Report() (render.Result, error) {
 	runs := study.Records(s.Subject.Results)
-	if runs == nil || slices.Contains(runs, nil) || s.Subject.Changed() {
+	if runs == nil || s.Subject.Changed() {
 		return nil, nil
 	}
 	if s.timelines != "" {

@@ -17,6 +17,9 @@ import (
 var beyondTiming = []string{"accounting", "client", "fault", "interrupted", "stray", "undecided", "unmade", "unrecovered"}
 
 func (s *faultRuns) Add(r study.Result) bool {
+	if !s.Grid.Add(r) {
+		return false
+	}
 	if err := search.Violation(r.Run, s.failOn); err != nil && !r.Subject.Ended() {
 		r.Subject.End(fmt.Errorf("%w (%s)", err, r.Row.Record))
 	}

@@ -7,7 +7,6 @@ import (
 
 	"raftrig/internal/fault"
 	"raftrig/internal/fault/faultcost"
-	"raftrig/internal/option"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/run/safety"
 	"raftrig/record"
@@ -18,15 +17,6 @@ const fullFaultRuns = 5
 
 // quickFaultWarmup can be short, because a script takes its own baseline before its first calm step.
 const quickFaultWarmup = 2 * time.Second
-
-// storedQuickScript returns the script among a plan's knobs if it is the quick one of some release.
-func storedQuickScript(knobs []string) fault.Script {
-	steps, _ := fault.Parse(option.Set{}.With(knobs...).Text(option.FAULTS), fault.AnyNode)
-	if len(steps) != len(fault.Quick()) || !steps.IsDefault() {
-		return nil
-	}
-	return steps
-}
 
 // MarkQuick adds to each product what its runs lack, compared with faults without QUICK.
 func MarkQuick(all []*faultcost.Product) {

@@ -77,21 +77,6 @@ func (s *faultRuns) defaultScript(ctx context.Context, running bool, durable str
 		}
 		return why != ""
 	})
-	// The default script grows at its end, and a plan of an older version keeps its own.
-	stored, _ := s.Begun()
-	planned := option.Set{}.With(stored.Knobs...).Text(option.FAULTS)
-	for n := 1; n < len(steps); n++ {
-		if planned == steps[:n].String() && (stored.Settings == nil || steps[:n].IsDefault()) {
-			fmt.Fprintf(s.notes, "note: %s was planned with a shorter script; another NAME runs the current one\n", s.CSV())
-			return steps[:n], nil
-		}
-	}
-	if former := storedQuickScript(stored.Knobs); s.quick && former != nil {
-		return former, nil
-	}
-	if planned != "" && planned == steps.String() { // older versions ignored the durability
-		return steps, nil
-	}
 	if steps = promised(steps, durable, s.notes); len(steps) == 0 {
 		return nil, study.Unproven("every step of the script was skipped: remove QUICK, or set FAULTS")
 	}

@@ -26,6 +26,5 @@ func (s *faultRuns) forecast(ctx context.Context) time.Duration {
 		}
 	}
 	timing := s.Subject.Timing(ctx, s.ownCluster(steps))
-	_, done := s.Begun()
-	return timing.Of(study.Work{Runs: s.Repeats - done, Length: scriptWindow(s.Subject, steps)})
+	return timing.Of(study.Work{Runs: s.Repeats - s.RunsDone(), Length: scriptWindow(s.Subject, steps)})
 }

@@ -50,9 +50,10 @@ func Compare(ctx context.Context, c *study.Command) (render.Result, error) {
 	for _, s := range y.subjects {
 		y.describe(ctx, s)
 	}
+	y.Grid = study.NewGrid(y.runs)
 	return c.Execute(ctx, &study.Plan{
 		Strategy: y, Subjects: y.subjects, Cluster: study.Shared, Servers: study.FirstWord,
-		Log:      &study.Journal{Path: c.Path("results/compare", c.Name()+"-groups.journal")},
+		Journal:  &study.Journal{Path: c.Path("results/compare", c.Name()+"-groups.journal")},
 		Settings: study.Settings(option.PRODUCTS, study.Names(y.subjects), "counts", y.counts, option.ONLY, y.parts, option.RATE, y.rate, option.WINDOW, y.window),
 	})
 }

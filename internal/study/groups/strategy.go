@@ -2,8 +2,6 @@ package groups
 
 import (
 	"fmt"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -20,6 +18,7 @@ import (
 // strategy measures all products with one number of groups before the next, so that drift of the
 // host favors none of them.
 type strategy struct {
+	*study.Grid
 	command *study.Command
 	counts  []int
 	parts   []Part
@@ -49,27 +48,30 @@ func (c cluster) threads() int {
 	return results.Search(results.Map(study.Records(c.resultsOf(Ceiling)), results.StepOf)).NextInGroups()
 }
 
-// todo returns the parts that a cluster still lacks. It has none after the failure of its first,
-// which is usually that of its start.
-func (y *strategy) todo(c cluster) []Part {
-	if y.failures[c][y.parts[0]] != "" {
-		return nil
-	}
-	return results.Where(y.parts, func(p Part) bool {
-		return y.failures[c][p] == "" && (len(c.resultsOf(p)) == 0 || p == Ceiling && c.threads() > 0)
-	})
-}
+// usualFaultTime is that of a typical run with a fault on two cores.
+const usualFaultTime = 10 * time.Second
 
-// Next implements study.Strategy.
-func (y *strategy) Next(s *study.Subject) (study.Job, bool) {
+// runs lists those of a product. Of a search for the ceiling it has only the next step. A cluster has
+// none after the failure of its first part, which is usually that of its start.
+func (y *strategy) runs(s *study.Subject) (cells []study.Cell) {
 	for i, groups := range y.counts {
-		if todo := y.todo(cluster{s, groups}); len(todo) > 0 {
-			job := y.job(cluster{s, groups}, todo[0])
-			job.Order = []int{i}
-			return job, true
+		c := cluster{s, groups}
+		for _, p := range y.parts {
+			if y.failures[c][y.parts[0]] != "" || p == Ceiling && c.threads() == 0 {
+				continue
+			}
+			cell := study.Cell{Job: y.job(c, p), OwnTime: p != Ceiling}
+			cell.Order = []int{i}
+			switch p {
+			case Failover, Restart:
+				cell.Length = usualFaultTime
+			case Ceiling:
+				cell.Further = max(0, len(results.Loads)-len(c.resultsOf(p))-1)
+			}
+			cells = append(cells, cell)
 		}
 	}
-	return study.Job{}, false
+	return cells
 }
 
 // faultRate is low, so that an outage is that of elections and not of a backlog.
@@ -109,11 +111,10 @@ func (y *strategy) job(c cluster, p Part) study.Job {
 
 // Add implements study.Strategy.
 func (y *strategy) Add(r study.Result) bool {
-	job, pending := y.Next(r.Subject)
-	if !pending || job.Kind != r.Kind {
+	if !y.Grid.Add(r) {
 		return false
 	}
-	if c, part := y.parse(r); r.Failure != "" {
+	if c, part := y.partOf(r); r.Failure != "" {
 		if y.failures[c] == nil {
 			y.failures[c] = map[Part]string{}
 		}
@@ -122,28 +123,17 @@ func (y *strategy) Add(r study.Result) bool {
 	return true
 }
 
-func (y *strategy) parse(r study.Result) (cluster, Part) {
-	words := strings.Fields(r.Kind)
-	groups, _ := strconv.Atoi(words[0])
-	return cluster{r.Subject, groups}, Part(words[1])
-}
-
-// Ahead implements study.Strategy, with the times of typical runs on two cores.
-func (y *strategy) Ahead(s *study.Subject) (work []study.Work) {
-	const faultTime = 10 * time.Second
+// partOf returns the cluster and the part of a run that the grid has accepted.
+func (y *strategy) partOf(r study.Result) (cluster, Part) {
 	for _, groups := range y.counts {
-		c := cluster{s, groups}
-		for _, p := range y.todo(c) {
-			w := study.Work{Kind: c.kind(p), Runs: 1, Warmup: time.Second, Length: y.window}
-			if p == Ceiling {
-				w.Runs, w.Length = max(1, len(results.Loads)-len(c.resultsOf(p))), y.window/2
-			} else if slices.Contains([]Part{Failover, Restart}, p) {
-				w.Length = faultTime
+		c := cluster{r.Subject, groups}
+		for _, p := range y.parts {
+			if strings.HasPrefix(r.Kind, c.kind(p)) {
+				return c, p
 			}
-			work = append(work, w)
 		}
 	}
-	return work
+	panic("no part has runs of the kind " + r.Kind)
 }
 
 // Progress implements study.Strategy.
@@ -151,7 +141,7 @@ func (y *strategy) Progress(last *study.Result) string {
 	if last == nil {
 		return fmt.Sprintf("products: %d, with %d counts of groups each; about %v in all\n", len(y.subjects), len(y.counts), y.subjects[0].TimeLeft())
 	}
-	c, part := y.parse(*last)
+	c, part := y.partOf(*last)
 	outcome := last.Failure
 	if outcome == "" {
 		outcome = fmt.Sprintf("%s req/s, %s", figures.Rate(last.Throughput()), last.Row.Verdict)

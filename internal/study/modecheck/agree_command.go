@@ -24,7 +24,8 @@ func RunAgree(ctx context.Context, c *study.Command) (render.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &agreement{pair{subject}, threads}
+	a := &agreement{threads: threads}
+	a.pair = pair{study.NewGrid(a.cells), subject}
 	return c.Execute(ctx, a.plan(a))
 }
 
@@ -34,22 +35,23 @@ type agreement struct {
 	threads int
 }
 
-func (a *agreement) Next(s *study.Subject) (study.Job, bool) {
-	if len(s.Results) == 0 {
-		return study.Job{Kind: "closed", Load: spec.ClosedLoop(a.threads)}, true
+func (a *agreement) cells(s *study.Subject) []study.Cell {
+	closed := study.Cell{Kind: "closed", Load: spec.ClosedLoop(a.threads)}
+	open := study.Cell{Kind: "open", Waiting: len(s.Results) == 0}
+	if !open.Waiting {
+		open.Load = spec.OpenLoop(int64(math.Round(s.Results[0].Row.Achieved)))
+		if slo, _ := record.ParseSLO(s.Options().Text(option.SLO)); len(slo.Rates()) > 0 { // the closed loop has decided those
+			open.Load.SLO.Set(slo.Latencies())
+		}
 	}
-	load := spec.OpenLoop(int64(math.Round(s.Results[0].Row.Achieved)))
-	if slo, _ := record.ParseSLO(s.Options().Text(option.SLO)); len(slo.Rates()) > 0 { // the closed loop has decided those
-		load.SLO.Set(slo.Latencies())
-	}
-	return study.Job{Kind: "open", Load: load}, len(s.Results) == 1
+	return []study.Cell{closed, open}
 }
 
 func (a *agreement) Add(r study.Result) bool {
 	if r.Kind == "closed" && r.Row.Achieved < 0.5 {
 		a.subject.End(errors.New("the closed-loop run completed no requests, so there is nothing to compare"))
 	}
-	return true
+	return a.Grid.Add(r)
 }
 
 func (a *agreement) Report() (render.Result, error) {

@@ -11,16 +11,15 @@ import (
 )
 
 // pair is the part of a strategy that makes one run in each mode, on the running cluster.
-type pair struct{ subject *study.Subject }
+type pair struct {
+	*study.Grid
+	subject *study.Subject
+}
 
 func (p pair) plan(s study.Strategy) *study.Plan {
 	// Report judges the verdicts, because a pause causes some of their reasons.
 	noReasons := func(study.Result) []string { return nil }
 	return &study.Plan{Strategy: s, Subjects: []*study.Subject{p.subject}, Invalid: noReasons}
-}
-
-func (p pair) Ahead(*study.Subject) []study.Work {
-	return []study.Work{{Runs: 2 - len(p.subject.Results)}}
 }
 
 func (p pair) Progress(last *study.Result) string {

@@ -34,10 +34,11 @@ func RunStall(ctx context.Context, c *study.Command) (render.Result, error) {
 		limit := max(1000, 2*int64(float64(rate)*(pause.Seconds()+1)))
 		subject.Fix(spec.Run{Load: spec.Load{MaxInflight: spec.Is(limit)}})
 	}
-	s := &stall{pair: pair{subject}, pause: pause, failures: []string{}, jobs: []study.Job{
-		{Kind: "open", Load: spec.OpenLoop(rate), Pause: pause},
-		{Kind: "closed", Load: spec.ClosedLoop(threads), Pause: pause},
-	}}
+	runs := study.FixedGrid(
+		study.Cell{Kind: "open", Load: spec.OpenLoop(rate), Pause: pause},
+		study.Cell{Kind: "closed", Load: spec.ClosedLoop(threads), Pause: pause},
+	)
+	s := &stall{pair: pair{runs, subject}, pause: pause, failures: []string{}}
 	return c.Execute(ctx, s.plan(s))
 }
 
@@ -45,7 +46,6 @@ func RunStall(ctx context.Context, c *study.Command) (render.Result, error) {
 type stall struct {
 	pair
 	pause    time.Duration
-	jobs     []study.Job
 	runs     []pausedRun
 	failures []string
 	document render.Document
@@ -61,14 +61,10 @@ type pausedRun struct {
 	Seconds  []record.Second `json:"seconds"`
 }
 
-func (s *stall) Next(subject *study.Subject) (study.Job, bool) {
-	if n := len(subject.Results); n < len(s.jobs) {
-		return s.jobs[n], true
-	}
-	return study.Job{}, false
-}
-
 func (s *stall) Add(r study.Result) bool {
+	if !s.Grid.Add(r) {
+		return false
+	}
 	if s.subject.Ended() {
 		return true
 	}

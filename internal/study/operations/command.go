@@ -42,14 +42,13 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	if v := c.Options.Get(option.DURABLE); v.Value == record.Memory {
 		c.Notef("measuring with DURABLE=written instead of %s from %s, because a restarted node needs its log", v.Value, v.Origin)
 	}
-	journal := &study.Journal{Path: c.Path("results/operations", c.Name()+".journal"), Legacy: fmt.Sprint(s.operations, s.state, s.size, s.rate)}
+	journal := &study.Journal{Path: c.Path("results/operations", c.Name()+".journal")}
 	for _, subject := range subjects {
 		s.add(ctx, subject)
-		journal.Legacy += fmt.Sprint(" ", subject.Product, " ", subject.Place(), subject.Knobs)
 	}
-	s.subjects = subjects
+	s.subjects, s.Grid = subjects, study.NewGrid(s.cells)
 	return c.Execute(ctx, &study.Plan{
-		Strategy: s, Subjects: subjects, Cluster: study.PerRun, Log: journal,
+		Strategy: s, Subjects: subjects, Cluster: study.PerRun, Journal: journal,
 		Servers: func(kind string) string { return kind }, Auxiliary: []string{string(throughput)},
 		Settings: study.Settings(option.PRODUCTS, study.Names(subjects), option.ONLY, s.operations, option.STATE, s.state, option.SIZE, s.size, option.RATE, s.rate),
 	})

@@ -29,6 +29,7 @@ const throughput Operation = "throughput"
 // strategy runs one operation on all products after another, each on a fresh cluster. A run that fails
 // becomes a Result with an Error, and does not stop the others.
 type strategy struct {
+	*study.Grid
 	command    *study.Command
 	operations []Operation
 	// state is preloaded as values of size, both in bytes.
@@ -46,7 +47,9 @@ type product struct {
 	cold    time.Duration
 	preload bool
 	rate    int64
-	results map[Operation]Result
+	// operations are the selected ones that it supports.
+	operations []Operation
+	results    map[Operation]Result
 }
 
 // add asks a product what it can do.
@@ -64,6 +67,8 @@ func (s *strategy) add(ctx context.Context, subject *study.Subject) {
 		if o.replaces() && x.FixedMembers(ctx) {
 			x.results[o] = Result{Operation: o, Product: x.Name, Unsupported: "its members are fixed"}
 			fmt.Fprintf(s.command.Progress, "SKIP %s %s: its members are fixed\n", x.Name, o)
+		} else {
+			x.operations = append(x.operations, o)
 		}
 	}
 }
@@ -72,31 +77,29 @@ func (s *strategy) find(subject *study.Subject) *product {
 	return s.products[slices.Index(s.subjects, subject)]
 }
 
-// todo returns a product's remaining runs.
-func (s *strategy) todo(x *product) []Operation {
-	todo := slices.DeleteFunc(slices.Clone(s.operations), func(o Operation) bool { _, done := x.results[o]; return done })
-	if x.Ended() || len(todo) == 0 {
-		return nil
+// cells returns a product's runs. Without RATE, a throughput run comes first, and the others wait for it.
+func (s *strategy) cells(subject *study.Subject) (cells []study.Cell) {
+	x := s.find(subject)
+	operations := x.operations
+	if s.rate == 0 && len(operations) > 0 {
+		operations = append([]Operation{throughput}, operations...)
 	}
-	if _, done := x.results[throughput]; !done && s.rate == 0 {
-		return append([]Operation{throughput}, todo...)
+	_, measured := x.results[throughput]
+	for _, o := range operations {
+		cells = append(cells, study.Cell{
+			Job: s.job(x, o), Waiting: s.rate == 0 && !measured && o != throughput, Length: s.usualLength(x, o), OwnTime: true,
+		})
 	}
-	return todo
+	return cells
 }
 
-func (s *strategy) Next(subject *study.Subject) (study.Job, bool) {
-	x := s.find(subject)
-	todo := s.todo(x)
-	if todo == nil {
-		return study.Job{}, false
-	}
-	o := todo[0]
+func (s *strategy) job(x *product, o Operation) study.Job {
 	job := study.Job{Kind: string(o), Order: []int{slices.Index(s.operations, o)}, Progress: fmt.Sprintf("%s %s ", x.Name, o)}
 	if study.ChosenForRestarts(x.Subject) == "" {
 		job.Servers.Durable.Set(record.Written)
 	}
 	// The throughput run has the spare too, so that a missing one is refused before any load.
-	if o.replaces() || o == throughput && slices.ContainsFunc(todo, Operation.replaces) {
+	if o.replaces() || o == throughput && slices.ContainsFunc(x.operations, Operation.replaces) {
 		job.Servers.Spares.Set(1)
 	}
 	window := 10 * time.Second
@@ -111,7 +114,7 @@ func (s *strategy) Next(subject *study.Subject) (study.Job, bool) {
 		job.Load.Preload.Set(true)
 		job.Load.Keys.Set(max(1, s.state/s.size))
 	}
-	return job, true
+	return job
 }
 
 // chosen returns the user's own window, which takes precedence over the usual one.
@@ -122,21 +125,18 @@ func (x *product) chosen(k option.DurationKey, usual time.Duration) time.Duratio
 	return x.Subject.Options().Duration(k, usual)
 }
 
-// Ahead has the times of typical runs on a host with two cores.
-func (s *strategy) Ahead(subject *study.Subject) (work []study.Work) {
+// usualLength is the time of a typical run on a host with two cores.
+func (s *strategy) usualLength(x *product, o Operation) time.Duration {
 	const bytesPerSecond = 15 << 20
-	x, filling := s.find(subject), time.Duration(0)
+	var preload time.Duration
 	if x.preload {
-		filling = time.Duration(s.state/bytesPerSecond) * time.Second
+		preload = time.Duration(s.state/bytesPerSecond) * time.Second
 	}
 	lengths := map[Operation]time.Duration{
-		throughput: x.Subject.Options().Duration(option.MEASURE, 10*time.Second), ReplaceFollower: 20*time.Second + filling, ReplaceLeader: 20*time.Second + filling,
-		RollingRestart: 40*time.Second + filling, ColdStart: 20*time.Second + filling/2, Spike: 35 * time.Second,
+		throughput: x.Subject.Options().Duration(option.MEASURE, 10*time.Second), ReplaceFollower: 20*time.Second + preload, ReplaceLeader: 20*time.Second + preload,
+		RollingRestart: 40*time.Second + preload, ColdStart: 20*time.Second + preload/2, Spike: 35 * time.Second,
 	}
-	for _, o := range s.todo(x) {
-		work = append(work, study.Work{Kind: string(o), Runs: 1, Warmup: x.Subject.Options().Duration(option.WARMUP, 2*time.Second), Length: filling + lengths[o]})
-	}
-	return work
+	return preload + lengths[o]
 }
 
 // Recover gives up only that operation. Without the throughput, no other run can be made.
@@ -147,16 +147,17 @@ func (s *strategy) Recover(subject *study.Subject, job study.Job, err error) boo
 	}
 	if r.Operation != throughput {
 		s.find(subject).results[r.Operation] = r
+		s.GiveUp(subject, job.Kind)
 	}
 	return r.Operation != throughput
 }
 
 // Add summarizes a run and draws its timeline.
 func (s *strategy) Add(run study.Result) bool {
-	x, o := s.find(run.Subject), Operation(run.Kind)
-	if _, known := x.results[throughput]; !known && s.rate == 0 && o != throughput && !x.Violated() {
-		return false // its rate came from a run that is gone
+	if !s.Grid.Add(run) {
+		return false
 	}
+	x, o := s.find(run.Subject), Operation(run.Kind)
 	r := Summarize(o, run.Run)
 	r.Product, r.Record = x.Name, run.Row.Record
 	if o == throughput {
@@ -177,7 +178,7 @@ func (s *strategy) Add(run study.Result) bool {
 func (s *strategy) Progress(last *study.Result) string {
 	runs, left := 0, s.subjects[0].TimeLeft().Round(10*time.Second)
 	for _, x := range s.products {
-		runs += len(s.todo(x))
+		runs += len(s.Left(x.Subject))
 	}
 	if last == nil {
 		return fmt.Sprintf("products: %d; runs left: %d, about %v\n", len(s.products), runs, left)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"raftrig/internal/analysis/difference"
 	"raftrig/internal/analysis/effect"
@@ -25,11 +26,12 @@ import (
 
 // Run implements [study.Func].
 func Run(ctx context.Context, c *study.Command) (render.Result, error) {
-	s := &repeats{runs: c.Count(option.REPEATS, 1, 1, study.MaxRuns)}
+	s, runs := new(repeats), c.Count(option.REPEATS, 1, 1, study.MaxRuns)
 	var err error
 	if s.subject, err = c.Subject(); err != nil {
 		return nil, err
 	}
+	s.Grid = study.FixedGrid(cells(runs, s.subject.Options().Text(option.HDR_OUT))...)
 	result, err := c.Execute(ctx, &study.Plan{Strategy: s, Subjects: []*study.Subject{s.subject}})
 	if errors.Is(err, engine.ErrInterrupted) { // nothing resumes it, and the interruption is the status
 		result, _ = s.Report()
@@ -38,23 +40,20 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 }
 
 type repeats struct {
+	*study.Grid
 	subject *study.Subject
-	runs    int
 }
 
-func (s *repeats) Next(*study.Subject) (study.Job, bool) {
-	n := len(s.subject.Results)
-	job := study.Job{Progress: fmt.Sprintf("run %d of %d  ", n+1, s.runs)}
-	if prefix := s.subject.Options().Text(option.HDR_OUT); prefix != "" {
-		job.Load.HDROut.Set(fmt.Sprintf("%s-%d", prefix, n+1))
+// cells returns that many runs of the user's load. If histograms is not empty, it begins the names of their files.
+func cells(runs int, histograms string) []study.Cell {
+	cells := make([]study.Cell, runs)
+	for i := range cells {
+		cells[i].Progress = fmt.Sprintf("run %d of %d  ", i+1, runs)
+		if histograms != "" {
+			cells[i].Load.HDROut.Set(fmt.Sprintf("%s-%d", histograms, i+1))
+		}
 	}
-	return job, n < s.runs
-}
-
-func (s *repeats) Add(study.Result) bool { return true }
-
-func (s *repeats) Ahead(*study.Subject) []study.Work {
-	return []study.Work{{Runs: s.runs - len(s.subject.Results)}}
+	return cells
 }
 
 func (s *repeats) Progress(last *study.Result) string {
@@ -83,6 +82,9 @@ func (s *repeats) Report() (render.Result, error) {
 		}
 	}
 	var lines render.Lines
+	if variations := all[0].Variations(); len(variations) > 0 {
+		lines = append(lines, "load: "+strings.Join(variations, ", "))
+	}
 	if bounds := swept.Bounds(point.Rows...); bounds != "" {
 		lines = append(lines, "bounds: "+bounds)
 	}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -41,15 +40,11 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	if c.Quick() {
 		s.note = s.quickNote()
 	}
-	legacy := append([]string{fmt.Sprintf("%+v", s.Settings), subjects[0].Place(), study.Names(subjects)}, slices.Sorted(slices.Values(s.Given))...)
-	journal := &study.Journal{Path: s.prefix + ".journal", Legacy: strings.Join(legacy, " ")}
+	journal := &study.Journal{Path: s.prefix + study.Default(c, "", option.QuickSuffix) + ".journal"}
 	plan := &study.Plan{
-		Strategy: s, Subjects: subjects, Cluster: study.Shared, Log: journal,
+		Strategy: s, Subjects: subjects, Cluster: study.Shared, Journal: journal,
 		Settings: study.Settings(option.PRODUCTS, study.Names(subjects), option.ONLY, strings.Join(s.Parts, ","), option.SCALE, s.Scale, option.POINTS, s.Points,
 			option.WARMUP, s.Warmup, option.MEASURE, s.Measure),
-	}
-	if c.Quick() && !study.Resumes(plan) { // up to release aefe450, it had the full plan's name
-		journal.Path = s.prefix + option.QuickSuffix + ".journal"
 	}
 	return c.Execute(ctx, plan)
 }

@@ -126,7 +126,7 @@ func carryOut(ctx context.Context, t *testing.T, journal string, settings Settin
 	t.Helper()
 	var progress, report strings.Builder
 	s := &Study{Settings: settings, Published: published}
-	plan := &study.Plan{Strategy: silent{s}, Cluster: study.Shared, Log: &study.Journal{Path: journal}, Progress: &progress}
+	plan := &study.Plan{Strategy: silent{s}, Cluster: study.Shared, Journal: &study.Journal{Path: journal}, Progress: &progress}
 	for _, b := range benches {
 		b.t = t
 		subject := &study.Subject{Executor: b, Name: b.name, Product: b.name, Skipped: b.missing}
@@ -164,7 +164,7 @@ func small(parts ...string) Settings {
 func TestFullPlanHasTheReferenceSettings(t *testing.T) {
 	s := &Study{Settings: Full(), Published: published}
 	for _, name := range Products {
-		if err := s.Enter(&study.Subject{Name: name, Product: name}); err != nil {
+		if err := s.Enter(&study.Subject{Executor: new(simulated), Name: name, Product: name}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"raftrig/internal/analysis/swept"
 	"raftrig/internal/option"
 	"raftrig/internal/option/spec"
+	"raftrig/internal/results"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/text/plural"
@@ -21,17 +22,8 @@ type product struct {
 	ref     reference
 	steps   []step
 	results map[step]study.Result
-	failed  map[step]bool
 	// failures counts the failed runs since the last result.
 	failures int
-}
-
-// pending returns the steps that have been neither measured nor given up.
-func (p *product) pending() []step {
-	if p.Skipped != "" || p.Ended() {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(p.steps), func(x step) bool { return p.results[x].Run != nil || p.failed[x] })
 }
 
 // kind is the step's name in the journal.
@@ -49,6 +41,7 @@ func (p *product) step(kind string) (step, bool) {
 
 // Study is the strategy, which measures one product at a time.
 type Study struct {
+	*study.Grid
 	Settings
 	// Published is the folder of the published sweeps.
 	Published string
@@ -64,9 +57,12 @@ type Study struct {
 
 // Enter appends a product.
 func (s *Study) Enter(subject *study.Subject) error {
+	if s.Grid == nil {
+		s.Grid = study.NewGrid(s.cells)
+	}
 	ref, err := referenceOf(subject.Product, s.Published)
 	subject.Unfinished = subject.Skipped != "" // the same command adds it once it can be built
-	s.products = append(s.products, &product{Subject: subject, ref: ref, steps: s.steps(ref), results: map[step]study.Result{}, failed: map[step]bool{}})
+	s.products = append(s.products, &product{Subject: subject, ref: ref, steps: s.steps(ref), results: map[step]study.Result{}})
 	return err
 }
 
@@ -74,19 +70,17 @@ func (s *Study) find(subject *study.Subject) *product {
 	return s.products[slices.IndexFunc(s.products, func(p *product) bool { return p.Subject == subject })]
 }
 
-// Next implements study.Strategy. The user's options override the reference's.
-func (s *Study) Next(subject *study.Subject) (study.Job, bool) {
+// cells returns a product's steps as runs. The user's options override the reference's.
+func (s *Study) cells(subject *study.Subject) []study.Cell {
 	p := s.find(subject)
-	for _, x := range p.pending() {
-		l, ok := s.load(p, x)
-		if !ok {
-			continue
+	servers := p.servers()
+	return results.Map(p.steps, func(x step) study.Cell {
+		l, known := s.load(p, x)
+		return study.Cell{
+			Kind: x.kind(), Name: fmt.Sprint(x.Part, " ", l), Progress: fmt.Sprintf("%s %s  ", p.Name, x.Part),
+			Servers: servers, Load: p.load(l), Pause: l.Pause, ExactWarmup: true, Waiting: !known,
 		}
-		job := study.Job{Kind: x.kind(), Pause: l.Pause, ExactWarmup: true, Name: fmt.Sprint(x.Part, " ", l), Progress: fmt.Sprintf("%s %s  ", p.Name, x.Part)}
-		job.Servers, job.Load = p.servers(), p.load(l)
-		return job, true
-	}
-	return study.Job{}, false
+	})
 }
 
 // servers returns the reference's, apart from the options that the user has given.
@@ -127,10 +121,10 @@ func (p *product) overrides(k option.Key) bool {
 // Add implements study.Strategy.
 func (s *Study) Add(r study.Result) bool {
 	p := s.find(r.Subject)
-	x, ok := p.step(r.Kind)
-	if _, fits := s.load(p, x); !ok || !fits && !p.Violated() {
+	if !s.Grid.Add(r) {
 		return false
 	}
+	x, _ := p.step(r.Kind)
 	p.results[x], p.failures = r, 0
 	if _, ok := s.load(p, agreeOpenStep); x == agreeClosedStep && !ok {
 		p.Fail(fmt.Errorf("%s: the closed-loop run gave no rate for the open-loop run", x.Part))
@@ -142,8 +136,7 @@ func (s *Study) Add(r study.Result) bool {
 // overload at the end of a sweep. Two failures in a row end the product.
 func (s *Study) Recover(subject *study.Subject, job study.Job, _ error) bool {
 	p := s.find(subject)
-	x, _ := p.step(job.Kind)
-	p.failed[x] = true
+	s.GiveUp(subject, job.Kind)
 	p.failures++
 	return p.failures < 2
 }
@@ -165,18 +158,10 @@ func (s *Study) Progress(r *study.Result) string {
 		p.Name, x.Part, l, r.Throughput(), swept.Text(50, r.Row), swept.Text(99, r.Row), r.Row.Verdict, plural.Count(runs, "run"), minutes(left))
 }
 
-// Ahead implements study.Strategy.
-func (s *Study) Ahead(subject *study.Subject) (work []study.Work) {
-	for _, x := range s.find(subject).pending() {
-		work = append(work, study.Work{Runs: 1, Warmup: s.Warmup, Length: s.window(x)})
-	}
-	return work
-}
-
 // left returns the number of pending runs and an estimate of their duration.
 func (s *Study) left() (runs int, d time.Duration) {
 	for _, p := range s.products {
-		runs += len(p.pending())
+		runs += len(s.Left(p.Subject))
 	}
 	return runs, s.products[0].TimeLeft()
 }

@@ -66,7 +66,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	y.slo = slo
 	return c.Execute(ctx, &study.Plan{
 		Strategy: y, Subjects: y.subjects, Cluster: study.Shared, Servers: study.FirstWord,
-		Log: &study.Journal{Path: c.Path("results/choose", c.Name()+"-sizing.journal")},
+		Journal: &study.Journal{Path: c.Path("results/choose", c.Name()+"-sizing.journal")},
 		Settings: study.Settings(option.PRODUCTS, study.Names(y.subjects), option.RATE, q.Rate, option.SLO, slo, option.SCALE, q.Scale,
 			"outage", q.WithOutage, option.WINDOW, c.Options.Text(option.WINDOW)),
 	})

@@ -37,15 +37,16 @@ func Compare(ctx context.Context, c *study.Command) (render.Result, error) {
 	if err := cmp.Or(c.Invalid(), refuseOthers(c.Options), usage(y.schedule.Validate())); err != nil {
 		return nil, err
 	}
-	y.slots, y.window = y.schedule.Slots(), c.Options.Duration(option.MEASURE, y.window)
+	y.window = c.Options.Duration(option.MEASURE, y.window)
 	var err error
 	if _, y.subjects, err = c.Subjects(ctx); err != nil {
 		return nil, err
 	}
 	warnAmbiguous(c)
+	y.Grid = study.GridBySubject(y.subjects, y.cells)
 	return c.Execute(ctx, &study.Plan{
 		Strategy: y, Subjects: y.subjects, Cluster: study.PerRun, Invalid: againstTheRun,
-		Log: &study.Journal{Path: c.Path("results/compare", c.Name()+".journal")},
+		Journal: &study.Journal{Path: c.Path("results/compare", c.Name()+".journal")},
 		Settings: study.Settings(option.PRODUCTS, study.Names(y.subjects), option.RATES, listing.JoinFunc(y.schedule.Rates, ",", ladder.FormatRate),
 			option.REPEATS, y.schedule.Repeats, option.WINDOW, y.window),
 	})
@@ -77,34 +78,28 @@ func againstTheRun(r study.Result) []string {
 }
 
 type comparison struct {
+	*study.Grid
 	command  *study.Command
 	schedule study.Schedule
-	slots    []study.Slot
 	window   time.Duration
 	subjects []*study.Subject
 }
 
-func (y *comparison) Next(s *study.Subject) (study.Job, bool) {
-	i := slices.IndexFunc(y.slots, func(slot study.Slot) bool { return s.Count(slot.Kind()) == 0 })
-	if i < 0 {
-		return study.Job{}, false
+// cells returns a product's runs.
+func (y *comparison) cells(s *study.Subject) []study.Cell {
+	cells, product := y.schedule.Cells(s), slices.Index(y.subjects, s)
+	for i := range cells {
+		cell := &cells[i]
+		cell.Order = []int{i, (i + product) % len(y.subjects)} // the products take turns to go first
+		cell.Load.Measure.Set(y.window)
+		if !y.command.Options.Has(option.WARMUP) {
+			cell.Load.Warmup.Set(leastWarmup)
+		}
+		if !s.Options().Has(option.ARRIVAL) { // uniform arrivals could lock phase with a product's batches
+			cell.Load.Arrival.Set(loadgen.Poisson)
+		}
 	}
-	job := y.slots[i].Job(s, len(y.slots))
-	job.Order = []int{i, (i + slices.Index(y.subjects, s)) % len(y.subjects)} // the products take turns to go first
-	job.Load.Measure.Set(y.window)
-	if !y.command.Options.Has(option.WARMUP) {
-		job.Load.Warmup.Set(leastWarmup)
-	}
-	if !s.Options().Has(option.ARRIVAL) { // uniform arrivals could lock phase with a product's batches
-		job.Load.Arrival.Set(loadgen.Poisson)
-	}
-	return job, true
-}
-
-func (y *comparison) Add(r study.Result) bool { return r.Subject.Count(r.Kind) == 0 }
-
-func (y *comparison) Ahead(s *study.Subject) []study.Work {
-	return []study.Work{{Runs: len(y.slots) - len(s.Results), Warmup: y.command.Options.Duration(option.WARMUP, leastWarmup), Length: y.window}}
+	return cells
 }
 
 func (y *comparison) Progress(last *study.Result) string {
@@ -112,7 +107,7 @@ func (y *comparison) Progress(last *study.Result) string {
 		return fmt.Sprintf("%s, %s, %s of each: about %v in all\n", plural.Count(len(y.subjects), "product"),
 			plural.Count(len(y.schedule.Rates), "rate"), plural.Count(y.schedule.Repeats, "run"), y.subjects[0].TimeLeft())
 	}
-	return fmt.Sprintf("%s run %d of %d  %s\n", last.Subject.Name, len(last.Subject.Results), len(y.slots), study.Describe(last.Row))
+	return fmt.Sprintf("%s run %d of %d  %s\n", last.Subject.Name, len(last.Subject.Results), y.schedule.Runs(), study.Describe(last.Row))
 }
 
 // comparisonResult is the result of compare with RATES.
@@ -129,7 +124,7 @@ func (y *comparison) Report() (render.Result, error) {
 	if len(measured) == 0 {
 		return nil, study.ErrUnreported
 	}
-	set := setOf(c.Name(), c.WindowOption(), len(y.slots), measured...)
+	set := setOf(c.Name(), c.WindowOption(), y.schedule.Runs(), measured...)
 	set.Path = c.Path("results/compare", set.Started.Format("20060102T150405-")+c.Name())
 	var unknown error
 	set.Command, set.Lacks, unknown = c.Repeat()

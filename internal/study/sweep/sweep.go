@@ -26,18 +26,23 @@ const fullRepeats = 3
 
 // Run implements [study.Func].
 func Run(ctx context.Context, c *study.Command) (render.Result, error) {
-	sheet := &study.Sheet{Schedule: scheduleOf(c)}
-	sheet.Seed = c.Seed()
+	schedule := scheduleOf(c)
+	schedule.Seed = c.Seed()
 	subject, floor, err := c.Searched()
-	if err == nil && sheet.Rates != nil {
-		err = floor.Reachable(option.RATES, slices.Max(sheet.Rates))
+	if err == nil && schedule.Rates != nil {
+		err = floor.Reachable(option.RATES, slices.Max(schedule.Rates))
 	}
 	if err != nil {
 		return nil, err
 	}
 	warnAmbiguous(c)
 	c.Shorten(ctx, subject, curves.QuickWarmup, 5*time.Second)
-	s := &rateSweep{Scheduled: c.Scheduled(sheet, subject), floor: floor, note: quickNote(c, sheet.Schedule, study.ShorterWindow(subject, "run"))}
+	runs, err := c.Scheduled(subject, schedule)
+	if err != nil {
+		return nil, err
+	}
+	runs.RowsSuffice = true
+	s := &rateSweep{Scheduled: runs, floor: floor, note: quickNote(c, schedule, study.ShorterWindow(subject, "run"))}
 	if err := owned.Chart.Check(s.Chart()); err != nil {
 		return nil, usage(err)
 	}
@@ -78,7 +83,7 @@ func closing(set curves.Set, csv, chart string, subjects ...*study.Subject) rend
 
 // rateSweep measures each rate several times. Its result is the sheet.
 type rateSweep struct {
-	study.Scheduled
+	*study.Scheduled
 	floor study.Floor
 	note  *quick.Note
 }
@@ -87,8 +92,8 @@ func (s *rateSweep) Progress(last *study.Result) string {
 	if last != nil {
 		return fmt.Sprintf("%s  %s\n", s.Status(), study.Describe(last.Row))
 	}
-	text := fmt.Sprintf("%s: %d runs, %d done, seed %d\n", s.CSV(), s.Repeats*len(s.Rates), len(s.Subject.Results), s.Seed)
-	if order := listing.JoinFunc(s.Left(), " ", func(slot study.Slot) string { return ladder.FormatRate(slot.Rate) }); order != "" {
+	text := fmt.Sprintf("%s: %d runs, %d done, seed %d\n", s.CSV(), s.Runs(), len(s.Subject.Results), s.Seed)
+	if order := listing.JoinFunc(s.Left(s.Subject), " ", func(c study.Cell) string { return ladder.FormatRate(c.Load.Rate.Or(0)) }); order != "" {
 		text += "order: " + order + "\n"
 	}
 	return text
@@ -98,7 +103,7 @@ func (s *rateSweep) Report() (render.Result, error) {
 	if s.Subject.Results == nil || s.Subject.Changed() {
 		return nil, nil
 	}
-	set := setOf(s.Name, option.MEASURE.String(), s.Repeats*len(s.Rates), s.Subject)
+	set := setOf(s.Name(), option.MEASURE.String(), s.Runs(), s.Subject)
 	r := sweepResult{productResult: resultOf(s.Subject, set.Sweeps[0], s.CSV()), Answer: set.Answer(), Seed: s.Seed, Quick: s.note}
 	r.RateSLO = s.judgeFloor(set.Sweeps[0].Zone, r.Runs)
 	undrawn := set.Draw(s.Chart())

@@ -88,7 +88,7 @@ func (y *Strategy) Plan(ctx context.Context, s *study.Subject, durabilities []st
 		settings = append(settings, option.GOAL.Is(y.Goal))
 	}
 	return &study.Plan{
-		Strategy: y, Subjects: []*study.Subject{s}, Cluster: study.PerRun, Servers: serversOf, Log: &study.Journal{Path: y.Path + ".journal"},
+		Strategy: y, Subjects: []*study.Subject{s}, Cluster: study.PerRun, Servers: serversOf, Journal: &study.Journal{Path: y.Path + ".journal"},
 		Settings: settings,
 	}, nil
 }
