@@ -29,7 +29,8 @@ fleet/client)
     log "$@"
     for plan in results/*/*.journal results/*/*.plan; do
       [ "${plan%/*}" != results/faults ] || continue # it only lists the products, whose plans have the settings
-      [ ! -f "$plan" ] || log plan "$plan" "$(tr -d ' \t\n' <"$plan" | sed 's/\\n/\t/g' | tr -d '"')"
+      [ "${plan%.csv.journal}" = "$plan" ] || continue # the .plan file has the same settings
+      [ ! -f "$plan" ] || log plan "$plan" "$(tr -d ' \t\n' <"$plan" | sed 's/^"settings[^\\]*/settings/; s/\\n/\t/g' | tr -d '"')"
     done
     exit 1
     ;;
