@@ -81,6 +81,8 @@ var scenarios = append([]scenario{
 	{"a remote client", "placement", "client is 60 ms", func(f fixture) { f.serve(1000, 65*ms); f.signal(signals.MinRTT, 0, 1, level(60*ms)) }},
 	{"loss, on a busy host", "tcp-window round-trip", "1 MB/s", func(f fixture) { f.backlogged(); f.Hosts[0].Idle = 0 }},
 	{"a full link retransmits too", "bandwidth round-trip", "8 Mbit/s", func(f fixture) { f.backlogged(); f.links(signals.RTT, level(110*ms)) }},
+	{"a full link from the client", "bandwidth", "from the client to node 1 is full at 8 Mbit/s", func(f fixture) { f.clientBacklog(2 * ms) }},
+	{"a backlog of the client on loopback", "unknown", "", func(f fixture) { f.clientBacklog(0.02 * ms) }},
 	{"peers that do not read", "unknown", "", func(f fixture) { f.backlogged(); f.trips(ms, ms, ms); f.links(signals.ReceiveLimited, rising(1)) }},
 	{"a declared window", "replication-window round-trip", "raise Appends", func(f fixture) {
 		f.far()

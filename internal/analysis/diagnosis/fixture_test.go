@@ -188,6 +188,16 @@ func (f fixture) backlogged() {
 	f.links(signals.ResentBytes, rising(2e3))
 }
 
+// clientBacklog queues data on the client's connection to the leader, which has that round trip when idle.
+func (f fixture) clientBacklog(rtt float64) {
+	f.serve(900, 1)
+	f.clientTrips(rtt)
+	f.signal(signals.RTT, 0, 1, level(50*ms))
+	f.signal(signals.SentBytes, 0, 1, rising(1e6))
+	f.signal(signals.UnsentBytes, 0, 1, level(500e3))
+	f.signal(signals.InFlightBytes, 0, 1, level(50e3))
+}
+
 func (f fixture) closed(threads int) { f.Knobs.Mode, f.Knobs.Threads = "closed", threads }
 
 func (f fixture) existing() {
