@@ -115,16 +115,22 @@ func (p *Product) Takes(ctx context.Context, name string) bool {
 // AssumeBuilt declares the programs up to date, so that no command builds them.
 func (p *Product) AssumeBuilt() { p.shared.builder.markBuilt(buildTargets...) }
 
-// Missing returns what this host lacks to build the servers, or "".
+// Missing is [Product.LacksForBuild] as a message that names the product, or "".
 func (p *Product) Missing(ctx context.Context) (string, error) {
+	why, err := p.LacksForBuild(ctx)
+	if why == "" {
+		return "", err
+	}
+	return fmt.Sprintf("no %s server: %s", p.Name, why), nil
+}
+
+// LacksForBuild returns what this host lacks to build the servers, or "".
+func (p *Product) LacksForBuild(ctx context.Context) (string, error) {
 	d, err := p.describe(ctx)
 	if err != nil {
 		return "", err
 	}
-	if why := d.desc.Missing; why != "" {
-		return fmt.Sprintf("no %s server: %s", p.Name, why), nil
-	}
-	return "", nil
+	return d.desc.Missing, nil
 }
 
 // Cold returns how long the servers are slow after their start.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"raftrig/internal/option"
@@ -81,11 +80,11 @@ func (d doctor) checkup(ctx context.Context) (*checkup, error) {
 	defer asking.Wait()
 	asking.Go(func() {
 		for _, p := range products {
-			missing, err := p.Missing(ctx)
+			missing, err := p.LacksForBuild(ctx)
 			if err != nil {
 				missing = err.Error()
 			}
-			c.Products[p.Name] = lacking(strings.TrimPrefix(missing, "no "+p.Name+" server: "), p.LacksMemory(ctx))
+			c.Products[p.Name] = lacking(missing, p.LacksMemory(ctx))
 		}
 	})
 	for _, f := range features {
