@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 
+	"raftrig/internal/fleet/control"
 	"raftrig/internal/system/owned"
 )
 
@@ -57,7 +58,7 @@ func (c ownCluster) removeData(ctx context.Context, s Streams) error {
 		}
 	}
 	if oursIfMarked != nil {
-		if err := c.onAllNodes(ctx, s, owned.RemoveData(oursIfMarked...)); err != nil {
+		if err := c.hosts.only(control.AllNodes).removeData(ctx, s, oursIfMarked); err != nil {
 			return err
 		}
 	}

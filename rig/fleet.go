@@ -114,6 +114,10 @@ func (h hosts) exec(ctx context.Context, s Streams, argv ...string) error {
 	return h.do(ctx, s, func(fleet control.Controller) error { return fleet.Exec(ctx, control.ExecRequest{Command: argv}) })
 }
 
+func (h hosts) removeData(ctx context.Context, s Streams, folders []string) error {
+	return h.do(ctx, s, func(fleet control.Controller) error { return fleet.RemoveData(ctx, folders...) })
+}
+
 func (h hosts) logs(ctx context.Context, s Streams, lines int) error {
 	return h.do(ctx, s, func(fleet control.Controller) error { return fleet.Logs(ctx, lines) })
 }

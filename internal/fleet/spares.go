@@ -53,7 +53,11 @@ func (m maker) StartSpare(ctx context.Context, node int) (func(context.Context) 
 	if strings.HasPrefix(launch.Data, "{dir}") {
 		wipe = append(wipe, launch.Data)
 	} else if launch.Data != "" {
-		if err := f.Exec(ctx, owned.WipeData(launch.Data), io.Discard, io.Discard); err != nil {
+		foreign, err := f.OnData(ctx, owned.WipeData, launch.Data)
+		if len(foreign) > 0 {
+			err = errors.New("it had files before raftrig used it")
+		}
+		if err != nil {
 			return nil, fmt.Errorf("%s was not emptied for the spare (%w): move its files away", launch.Data, err)
 		}
 	}

@@ -60,6 +60,8 @@ func (l *Host) Do(ctx context.Context, req wire.Request) (r wire.Reply, err erro
 	case "list":
 		r.Writing = writing(l.Root)
 		r.Files, err = files.List(l.Root, req.Paths, req.Since)
+	case "data":
+		r.Foreign, err = l.OnData(req)
 	case "home":
 		err = markHome(l.Root, req.Sums)
 	default:

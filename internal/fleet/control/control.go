@@ -33,6 +33,7 @@ type Controller interface {
 	Push(ctx context.Context, files ...string) error
 	Pull(ctx context.Context, paths ...string) error
 	PullStranded(context.Context) error
+	RemoveData(ctx context.Context, folders ...string) error
 
 	// The network.
 	MeasureRTT(ctx context.Context, asJSON bool) error

@@ -134,7 +134,7 @@ func (t Target) launch(ctx context.Context, c *cluster, nodes *fleet.Fleet, req 
 	defer cancel()
 	if req.Claim != "" {
 		// By default the spares get their folders too. The start reports a host that is down.
-		_ = c.selection(c.members.Everywhere()).Exec(ctx, owned.ClaimData(req.Claim), t.stderr(), t.stderr())
+		_, _ = c.selection(c.members.Everywhere()).OnData(ctx, owned.ClaimData, req.Claim)
 	}
 	statuses, err := nodes.Start(ctx, wire.Command{Argv: req.Command, Env: req.Env, Settle: settle, Port: req.Port, Setup: req.Setup})
 	for i, status := range statuses {

@@ -18,6 +18,7 @@ import (
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/host/output"
 	"raftrig/internal/host/proc"
+	"raftrig/internal/system/owned"
 	"raftrig/internal/text/hint"
 )
 
@@ -75,10 +76,11 @@ type Request struct {
 	// For makes signal a pause of that length.
 	For time.Duration `json:"for_ns,omitempty"`
 	// Grace is how long stop, and run when its context ends, wait before SIGKILL.
-	Grace time.Duration   `json:"grace_ns,omitempty"`
-	Paths []string        `json:"paths,omitempty"` // for list; for run, where it writes
-	Sums  []string        `json:"sums,omitempty"`  // for home
-	Part  json.RawMessage `json:"part,omitzero"`   // for hold and lacks: what package inject does on this host
+	Grace time.Duration    `json:"grace_ns,omitempty"`
+	Paths []string         `json:"paths,omitempty"` // for list and data; for run, where it writes
+	Sums  []string         `json:"sums,omitempty"`  // for home
+	Part  json.RawMessage  `json:"part,omitzero"`   // for hold and lacks: what package inject does on this host
+	Data  owned.DataAction `json:"data,omitempty"`  // for data
 	// Faults says that what run runs may ask for faults.
 	Faults bool      `json:"faults,omitempty"`
 	Since  time.Time `json:"since,omitzero"`
@@ -123,6 +125,8 @@ type Reply struct {
 	Stop   proc.StopResult `json:"stop,omitzero"`
 	Files  []files.Info    `json:"files,omitempty"`
 	Ports  *Ports          `json:"ports,omitempty"`
+	// Foreign is for data: the folders that are not raftrig's.
+	Foreign []string `json:"foreign,omitempty"`
 	// Writing is for list: a run is in progress, so more files may come.
 	Writing bool `json:"writing,omitempty"`
 	// ExitStatus is that of run: 128 and the signal's number when a signal ended

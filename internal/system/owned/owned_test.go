@@ -134,20 +134,25 @@ func TestDataFolders(t *testing.T) {
 	const fresh = "node2/it's $new"
 	dir := plant(t, t.TempDir(), "node1/old/.db", mine, "file", mine, "link", "-> absent")
 	all := []string{"node1/old", fresh, "file", "link"}
-	for range 2 { // a restart finds the server's files
-		for _, folder := range all {
-			run(t, true, dir, ClaimData(folder)...)
+	apply := func(action DataAction, folders ...string) {
+		t.Helper()
+		for _, folder := range folders {
+			want := folder != fresh && folder != "absent" && folder != ""
+			if foreign, err := action.Apply(dir, folder); err != nil || foreign != want {
+				t.Errorf("%s %q: got foreign=%t and %v, want %t", action, folder, foreign, err, want)
+			}
 		}
+	}
+	for range 2 { // a restart finds the server's files
+		apply(ClaimData, all...)
 		plant(t, dir, fresh+"/log", "entries")
 	}
-	if out := run(t, true, dir, RemoveData(append(all, "absent")...)...); strings.Count(out, " stays") != 3 {
-		t.Error(out)
-	}
-	run(t, true, dir, ClaimData(fresh)...)
-	plant(t, dir, fresh+"/log", "entries")
-	for _, folder := range all {
-		run(t, folder == fresh, dir, WipeData(folder)...)
-	}
+	apply(RemoveData, append(all, "absent")...)
+	wantFiles(t, dir, "file link node1/old/.db")
+	apply(ClaimData, fresh)
+	plant(t, dir, fresh+"/log", "entries", ".raftrig", "")
+	apply(WipeData, append(all, "")...) // an empty path must not select the root, even with that mark
+	must(t, os.Remove(filepath.Join(dir, ".raftrig")))
 	wantFiles(t, dir, "file link node1/old/.db "+fresh+".raftrig")
 }
 

@@ -125,6 +125,10 @@ func (s script) Client(_ context.Context, r control.ClientRequest) (supervisor.P
 func (s script) Push(ctx context.Context, files ...string) error { return s.run(ctx, "push", files) }
 func (s script) Pull(ctx context.Context, paths ...string) error { return s.run(ctx, "pull", paths) }
 
+func (s script) RemoveData(ctx context.Context, folders ...string) error {
+	return s.run(ctx, "remove-data", folders)
+}
+
 func (s script) PullStranded(ctx context.Context) error {
 	return s.run(ctx, "pull", []string{"-stranded"})
 }
