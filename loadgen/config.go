@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"raftrig/internal/results/limit"
+	"raftrig/internal/text/about"
 	"raftrig/internal/workload"
 	"raftrig/record"
 )
@@ -176,7 +177,7 @@ func (e *UsageError) Error() string { return e.msg }
 
 // Usagef makes a UsageError.
 func Usagef(format string, args ...any) error {
-	return &UsageError{fmt.Sprintf(format, args...)}
+	return about.Quoting(&UsageError{fmt.Sprintf(format, args...)}, args)
 }
 
 // DefaultKeys is how many different keys are written unless told otherwise.

@@ -68,12 +68,12 @@ func (a *access) discoverTarget(ctx context.Context, endpoints []string, port in
 	} else {
 		t.stream, listed, err = a.named(ctx, first, name)
 	}
-	peers, about := t.stream.peers(), "stream "+quoted(t.stream.Config.Name)+why
+	peers, described := t.stream.peers(), "stream "+quoted(t.stream.Config.Name)+why
 	switch {
 	case refusedWith(err, noStream):
 		return nil, nil, loadgen.Usagef("STREAM=%.60q: the account has no such stream; leave STREAM out to watch the busiest", name)
 	case unavailable(err) || err == errDisabled:
-		t.stream, peers, about = replica{}, servers, fmt.Sprintf("no stream is followed (%v)", err)
+		t.stream, peers, described = replica{}, servers, fmt.Sprintf("no stream is followed (%v)", err)
 	case err != nil:
 		return nil, nil, err
 	case len(peers) == 0: // the server is not clustered
@@ -85,7 +85,7 @@ func (a *access) discoverTarget(ctx context.Context, endpoints []string, port in
 		}
 	}
 	hosts, numbered := t.place(peers, byName, listed)
-	note(about + "; servers: " + numbered)
+	note(described + "; servers: " + numbered)
 	if len(hosts) == 0 {
 		hosts = []string{byName[servers[0]]}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"raftrig/internal/option"
 	"raftrig/internal/render/terminal"
-	"raftrig/internal/system/exit"
 	"raftrig/internal/text/hint"
 	"raftrig/rig/internal/describe"
 )
@@ -78,9 +77,7 @@ func (d *described) origins() terminal.Origins {
 // withOrigins adds to a usage error where the options that it names were set.
 func (d *described) withOrigins(err error) error {
 	if errors.As(err, new(UsageError)) {
-		if remark := d.origins().Remark(err.Error()); remark != "" {
-			return exit.Usagef("%w%s", err, remark)
-		}
+		return d.origins().Locate(err)
 	}
 	return err
 }

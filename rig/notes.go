@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"raftrig/internal/option"
+	"raftrig/internal/system/exit"
 	"raftrig/record"
 )
 
@@ -20,6 +21,17 @@ func (s Streams) notef(format string, args ...any) {
 	if s.Stderr != nil {
 		fmt.Fprintf(s.Stderr, format+"\n", args...)
 	}
+}
+
+// warn prints a warning about a product's servers, or hands it to the Capture that reads this
+// process or one above it.
+func (s Streams) warn(text string) {
+	line := "warning: " + text
+	if s.Stderr != nil && (s.captured || exit.Reports()) {
+		_ = json.NewEncoder(s.Stderr).Encode(warningLine{line})
+		return
+	}
+	s.notef("%s", line)
 }
 
 // announcef tells the user what raftrig does unasked. With JSON=1 a program reads the standard

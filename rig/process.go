@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -37,6 +38,8 @@ type Streams struct {
 	// outlives lets a program finish when this process is killed. A client then still
 	// writes its record, which a resumed plan picks up.
 	outlives bool
+	// captured means that a Capture reads the streams, and not a person.
+	captured bool
 }
 
 // aside is for a program that is not the command's final one.
@@ -103,6 +106,9 @@ func (s Streams) runOnThread(ctx context.Context, c command) error {
 	env := c.environ
 	if env == nil {
 		env = environ(c.dir, c.env)
+	}
+	if s.captured {
+		env = append(slices.Clip(env), exit.ReportEnv+"=1")
 	}
 	if c.argv[0] == "make" {
 		shown, flags := hideAssignments(c.argv)

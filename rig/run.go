@@ -125,12 +125,10 @@ func (p *Product) Watch(ctx context.Context, again <-chan struct{}, progress fun
 	if err != nil {
 		return nil, "", err
 	}
-	path, errorCode := "", ""
+	path := ""
 	said := Capture{Progress: func(x record.Progress) {
 		if x.Record != "" {
 			path = x.Record
-		} else if x.ErrorCode != "" {
-			errorCode = x.ErrorCode
 		} else if x.Second != nil || x.Line != "" {
 			progress(x)
 		}
@@ -146,7 +144,7 @@ func (p *Product) Watch(ctx context.Context, again <-chan struct{}, progress fun
 	switch {
 	case path != "":
 	case said.Message != "" && (err == nil || errors.As(err, new(ExitError))):
-		return nil, "", clienterror.New(errorCode, said.Message)
+		return nil, "", clienterror.New(said.errorCode, said.Message)
 	case err != nil:
 		return nil, "", fmt.Errorf("the client ended without a record: %w", err)
 	default:
@@ -165,26 +163,52 @@ type Capture struct {
 	Message string
 	// Progress receives what a client reports as JSON. It may be nil.
 	Progress func(record.Progress)
+	// Warning receives each warning about the product's servers. It may be nil.
+	Warning func(line string)
+
+	// errorCode is the kind of error that a client has reported; see package clienterror.
+	errorCode string
+}
+
+// warningLine is how a warning reaches a Capture, also through make.
+type warningLine struct {
+	Warning string `json:"warning"`
 }
 
 // Streams returns streams that write to the capture.
 func (c *Capture) Streams(again <-chan struct{}) Streams {
-	return Streams{Stdout: &c.Stdout, Again: again, outlives: true, Stderr: &Lines{Line: func(line string) {
-		var p record.Progress
-		if strings.HasPrefix(line, "{") && json.Unmarshal([]byte(line), &p) == nil {
-			if c.Progress != nil {
-				c.Progress(p)
-			}
-		} else if line = strings.TrimSpace(line); line != "" && !makeOwnRE.MatchString(line) {
-			c.Message = line
-		}
-	}}}
+	return Streams{Stdout: &c.Stdout, Stderr: &Lines{Line: c.read}, Again: again, outlives: true, captured: true}
 }
 
-// Explain replaces a bare exit status by the program's message.
+// read takes a line of the standard error.
+func (c *Capture) read(line string) {
+	var report struct {
+		record.Progress
+		warningLine
+	}
+	isReport := strings.HasPrefix(line, "{") && json.Unmarshal([]byte(line), &report) == nil
+	line = strings.TrimSpace(line)
+	switch {
+	case !isReport:
+		if line != "" && !makeOwnRE.MatchString(line) {
+			c.Message = line
+		}
+	case report.Warning != "":
+		if c.Warning != nil {
+			c.Warning(report.Warning)
+		}
+	case report.ErrorCode != "":
+		c.errorCode = report.ErrorCode
+	case c.Progress != nil:
+		c.Progress(report.Progress)
+	}
+}
+
+// Explain replaces a bare exit status by the program's message, as an error of the kind that the
+// program has reported.
 func (c *Capture) Explain(err error) error {
 	if errors.As(err, new(ExitError)) && c.Message != "" {
-		return errors.New(c.Message)
+		return clienterror.New(c.errorCode, c.Message)
 	}
 	return err
 }

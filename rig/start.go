@@ -13,7 +13,6 @@ import (
 	"raftrig/internal/host/inventory"
 	launch "raftrig/internal/host/started"
 	"raftrig/internal/option"
-	"raftrig/internal/render/terminal"
 	"raftrig/record"
 )
 
@@ -133,7 +132,7 @@ func (c ownCluster) startNodes(ctx context.Context, s Streams, n nodeStart, read
 		return err
 	}
 	for _, warning := range n.warnings {
-		s.notef("%s%s", terminal.WarningLabel(c.product.name), warning)
+		s.warn(c.product.name + " " + warning)
 	}
 	server := c.desc.Server
 	if server.StartNote != "" {

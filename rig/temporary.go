@@ -94,7 +94,7 @@ func runTemporary(ctx context.Context, s Streams, p *Product, options option.Set
 	}
 	var useErr error
 	// The standard output is the run's alone, as on any other cluster.
-	err := runFresh(ctx, Streams{Stderr: s.Stderr, Again: s.Again}, p, held, func(p *Product) error {
+	err := runFresh(ctx, Streams{Stderr: s.Stderr, Again: s.Again, captured: s.captured}, p, held, func(p *Product) error {
 		useErr = use(p, s)
 		return nil
 	})

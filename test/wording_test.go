@@ -17,20 +17,18 @@ var (
 	matcherRE = regexp.MustCompile(`^strings\.(Has|Contains$|Cut|Index$)|\.(MatchString|FindString\w*)$`)
 	// exemptRE matches the files that read what released programs have stored, and those that test messages.
 	exemptRE = regexp.MustCompile(`(legacy|released)\.go$|^(loadgen/clustertest|gateway/gatewaytest|internal/testkit|internal/dev/(advicetest|crosscheck|precision|replacetest|simtest))/`)
-	// borrowedRE matches a search for the text of another error, which follows any rewording of it.
-	borrowedRE = regexp.MustCompile(`, .*\.Error\(\)\)$`)
+	// errnoRE matches a search for the operating system's words, which libraries often pass on only as text.
+	errnoRE = regexp.MustCompile(`, (syscall\.E[A-Z]+|": " \+ cause)\.Error\(\)\)$`)
 )
 
 // harmlessMatches are the calls whose result does not depend on how we word a message.
 var harmlessMatches = []string{
-	`strings.Contains(r.always.Text, "{log}")`,        // a template
-	`strings.Cut(s.Text, " ")`,                        // a step of a fault script
-	`strings.Contains(e.Text, text)`,                  // a server's words
-	`strings.HasPrefix(l.Message, "-- ")`,             // likewise
-	`strings.Index(l.Message, "\t{\"")`,               // likewise
-	`strings.Contains(p.Text, f)`,                     // avoids printing a text twice
-	`strings.Contains(message, name)`,                 // likewise
-	`strings.Contains(message, name + " is set in ")`, // likewise
+	`strings.Contains(r.always.Text, "{log}")`, // a template
+	`strings.Cut(s.Text, " ")`,                 // a step of a fault script
+	`strings.Contains(e.Text, text)`,           // a server's words
+	`strings.HasPrefix(l.Message, "-- ")`,      // likewise
+	`strings.Index(l.Message, "\t{\"")`,        // likewise
+	`strings.Contains(p.Text, f)`,              // avoids printing a text twice
 
 	// The words of etcd, gRPC, terraform, nft, the YAML parser and the standard library.
 	`strings.Contains(err.Error(), "permission denied")`,
@@ -70,6 +68,7 @@ func TestNoDecisionDependsOnWording(t *testing.T) {
 			t.Errorf("found %q in the example with %s", calls, text)
 		}
 	}
+	unused := slices.Clone(harmlessMatches)
 	for _, name := range sourceFiles(t) {
 		if exemptRE.MatchString(name) {
 			continue
@@ -79,9 +78,13 @@ func TestNoDecisionDependsOnWording(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, call := range matchedMessages(t, name, source) {
-			if !slices.Contains(harmlessMatches, call) && !borrowedRE.MatchString(call) {
+			unused = slices.DeleteFunc(unused, func(excused string) bool { return excused == call })
+			if !slices.Contains(harmlessMatches, call) && !errnoRE.MatchString(call) {
 				t.Errorf("%s: %s depends on a message's wording: store a kind beside the message, as record.Fault.Status does", name, call)
 			}
 		}
+	}
+	for _, call := range unused {
+		t.Errorf("no file has %s: remove it from harmlessMatches", call)
 	}
 }

@@ -23,6 +23,7 @@ import (
 	"raftrig/internal/host/supervisor"
 	"raftrig/internal/host/wire"
 	"raftrig/internal/render/terminal"
+	"raftrig/internal/system/exit"
 	"raftrig/internal/system/parallel"
 	"raftrig/internal/text/runname"
 )
@@ -132,7 +133,7 @@ func (f *Fleet) LocalClient(ctx context.Context, argv []string) (supervisor.Prog
 
 // RunClient runs a client over ssh, in the root on the client's host. It waits for its end,
 // brings its files back, and gives its exit status.
-func (f *Fleet) RunClient(ctx context.Context, c ClientRun) (exit int, err error) {
+func (f *Fleet) RunClient(ctx context.Context, c ClientRun) (status int, err error) {
 	req, err := f.clientRequest(ctx, c.Argv)
 	if err != nil {
 		return 0, err
@@ -148,6 +149,7 @@ func (f *Fleet) RunClient(ctx context.Context, c ClientRun) (exit int, err error
 	}
 	defer f.keep(ctx)()
 	req.Command.Env = append(req.Command.Env, runname.Environ()...)
+	req.Command.Env = append(req.Command.Env, exit.ReportEnv+"="+f.env.Getenv(exit.ReportEnv))
 	if c.Stdout == os.Stdout && c.Stderr == os.Stderr {
 		req.Command.Env = append(req.Command.Env, terminal.Remote()...)
 	}

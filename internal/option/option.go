@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/secret"
 	"raftrig/record"
 )
@@ -178,7 +179,7 @@ func (o *Option) Parse(value string) (string, error) {
 	}
 	parsed, err := o.Type.parse(value)
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", subject, err)
+		return "", about.Option(o.Name, fmt.Errorf("%s: %w", subject, err))
 	}
 	return parsed, nil
 }

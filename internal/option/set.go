@@ -166,7 +166,8 @@ func (s Set) CheckBooleans() error {
 	for o := range rows {
 		if o.IsBoolean() && o.Common() && o.Group != Conditions && o.AppliesTo(s.command) {
 			if v := s.Get(Named(o.Name)); v.Err != nil {
-				return fmt.Errorf("%w (%s is set in %s)", v.Err, v.Name, v.Origin)
+				// Not wrapped, or its origin would be added once more.
+				return fmt.Errorf("%v (%s is set in %s)", v.Err, v.Name, v.Origin)
 			}
 		}
 	}

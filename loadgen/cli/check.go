@@ -8,9 +8,7 @@ import (
 	"strings"
 
 	"raftrig/internal/option/knobs"
-	"raftrig/internal/render/terminal"
 	"raftrig/internal/run/clienterror"
-	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 )
 
@@ -21,8 +19,7 @@ func (c *command) check(ctx context.Context, args []string) error {
 		return err
 	}
 	c.separateResult() // parsing may have failed before it got there
-	reason := secret.Message(err.Error())
-	return cmp.Or(c.writeResult(clienterror.Refusal{Reason: reason + terminal.InheritedOrigins().Remark(reason)}), err)
+	return cmp.Or(c.writeResult(clienterror.Refusal{Reason: describeError(err)}), err)
 }
 
 // checkFlags returns the usage error that a run with these arguments would have. It needs no cluster.

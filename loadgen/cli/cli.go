@@ -5,6 +5,7 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -20,6 +21,7 @@ import (
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/run"
+	"raftrig/internal/run/clienterror"
 	"raftrig/internal/run/target"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/hosterror"
@@ -147,8 +149,16 @@ func (c *command) exitStatus(name string, err error) int {
 	case isUsageError(err):
 		status = exit.Usage
 	}
-	fmt.Fprintln(record.Printable(c.stderr), terminal.Error(c.product.Name+"-client", err.Error()))
+	if code := clienterror.Code(err); code != "" && exit.Reports() {
+		_ = json.NewEncoder(c.stderr).Encode(record.Progress{ErrorCode: code})
+	}
+	fmt.Fprintf(record.Printable(c.stderr), "%s-client: %s\n", c.product.Name, describeError(err))
 	return status
+}
+
+// describeError returns an error's message without secrets, and with the origins of its options.
+func describeError(err error) string {
+	return secret.Message(terminal.InheritedOrigins().Locate(err).Error())
 }
 
 func isUsageError(err error) bool {

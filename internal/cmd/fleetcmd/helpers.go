@@ -15,8 +15,8 @@ import (
 	"raftrig/internal/fleet/control"
 	"raftrig/internal/host/cputime"
 	"raftrig/internal/host/netem"
+	"raftrig/internal/render/terminal"
 	"raftrig/internal/system/exit"
-	"raftrig/internal/text/secret"
 	"raftrig/record"
 )
 
@@ -90,7 +90,7 @@ func holdLease(ctx context.Context, _ []string) error {
 	if err == nil {
 		return nil
 	}
-	fmt.Fprintln(record.Printable(os.Stderr), secret.Message(control.Describe(err)[0]))
+	fmt.Fprintln(record.Printable(os.Stderr), control.Reporter{Origins: terminal.InheritedOrigins()}.Describe(err)[0])
 	return exitStatus(exit.Failure)
 }
 

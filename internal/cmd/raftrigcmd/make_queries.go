@@ -24,8 +24,8 @@ func printDotenv(out console, w rig.Workspace, p *rig.Product) {
 		vars, err = option.Canonical(product, stored.Written(option.EnvFile, option.PrivateFleet))
 	}
 	if err != nil {
-		where := terminal.Origins(stored.Origins(option.EnvFile)).Remark(err.Error())
-		out.printf("rig-env-error = %s$()\x1f", escape(secret.Hide(err.Error())+where))
+		err = terminal.Origins(stored.Origins(option.EnvFile)).Locate(err)
+		out.printf("rig-env-error = %s$()\x1f", escape(secret.Hide(err.Error())))
 		return
 	}
 	for _, v := range stored.Overridden() { // a recipe sees only the file's value, and cannot warn

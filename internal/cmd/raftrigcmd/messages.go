@@ -37,7 +37,7 @@ func (m *messages) warn(warnings []string) {
 	}
 }
 
-func (m *messages) printError(err error) { m.say("%s%s", err, m.origins.Remark(err.Error())) }
+func (m *messages) printError(err error) { m.say("%s", m.origins.Locate(err)) }
 
 // status prints an error, unless a program has done so, and returns the exit status.
 func (m *messages) status(ctx context.Context, err error) int {

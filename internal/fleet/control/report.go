@@ -36,9 +36,8 @@ func (r Reporter) Report(ctx context.Context, err error) (status int) {
 		return 128 + int(syscall.SIGPIPE) // as for any program whose reader has ended
 	}
 	if r.Stderr != nil {
-		for _, line := range Describe(err) {
-			line = secret.In(r.Commands...).Hide(secret.Message(line))
-			fmt.Fprintln(record.Printable(r.Stderr), "fleet: "+line+r.Origins.Remark(line))
+		for _, line := range r.Describe(err) {
+			fmt.Fprintln(record.Printable(r.Stderr), "fleet:", line)
 		}
 	}
 	switch {
@@ -51,18 +50,18 @@ func (r Reporter) Report(ctx context.Context, err error) (status int) {
 }
 
 // Describe returns a line for each failure. Hosts that failed alike share one, as in "node 1, 3: ...".
-func Describe(err error) []string {
+func (r Reporter) Describe(err error) []string {
 	if err == context.Canceled {
 		err = ErrInterrupted
 	}
 	failures := fleet.NodeErrors(err)
 	if failures == nil {
-		return []string{err.Error()}
+		return []string{r.message(err)}
 	}
 	var messages []string
 	hosts := map[string][]int{}
 	for _, failure := range failures {
-		message := failure.Err.Error()
+		message := r.message(failure.Err)
 		if !slices.Contains(messages, message) {
 			messages = append(messages, message)
 		}
@@ -73,6 +72,10 @@ func Describe(err error) []string {
 		lines = append(lines, hostList(hosts[message])+": "+message)
 	}
 	return lines
+}
+
+func (r Reporter) message(err error) string {
+	return secret.In(r.Commands...).Hide(secret.Message(r.Origins.Locate(err).Error()))
 }
 
 // hostList names hosts, and leaves out the word "node" after the first.

@@ -109,7 +109,11 @@ func (r *Rig) preflight(ctx context.Context, plan string, h *hosts, key string) 
 		err = nil
 	}
 	for _, e := range unfit {
-		if !slices.ContainsFunc(warnings, func(w error) bool { return strings.HasSuffix(w.Error(), e.Error()) }) {
+		sameProgram := func(warning error) bool {
+			warned, ok := errors.AsType[*ssh.UnfitError](warning)
+			return ok && *warned == *e
+		}
+		if !slices.ContainsFunc(warnings, sameProgram) {
 			warnings = append(warnings, e)
 		}
 	}
@@ -155,7 +159,7 @@ func (r *Rig) checkLogin(ctx context.Context, key string) (warnings []error) {
 
 // checkPrograms checks those in bin/ against the hosts. An error means that no command
 // could run on them; unfit lists the servers that could not.
-func checkPrograms(root string, hosts ssh.Platform) (unfit []error, err error) {
+func checkPrograms(root string, hosts ssh.Platform) (unfit []*ssh.UnfitError, err error) {
 	servers, _ := fs.Glob(os.DirFS(root), "bin/*-server")
 	for _, server := range servers {
 		var e *ssh.UnfitError

@@ -3,6 +3,7 @@ package deploy
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -181,7 +182,7 @@ func TestRefusedAtOnce(t *testing.T) {
 			r := Rig{Settings: Settings{Dir: filepath.Join(dir, "deploy"), Topology: MultiAZ, Key: good, SSHUser: "ubuntu"}, Stderr: t.Output()}
 			c.change(&r.Settings)
 			err := r.Deploy(t.Context())
-			if _, usage := err.(exit.UsageError); !usage || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
+			if usage := errors.As(err, new(exit.UsageError)); !usage || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
 				t.Errorf("%v, want %s", err, c.want)
 			}
 			if _, err := os.Stat(filepath.Join(dir, ".env")); err != nil {

@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -162,7 +163,7 @@ func TestExplain(t *testing.T) {
 		{"", "odd\nthing", "first\nline\n\nsecond", "odd thing: first line", false},
 	} {
 		err := diagnostic{Severity: "error", Summary: c.summary, Detail: c.detail, Address: c.address}.explain()
-		if _, usage := err.(exit.UsageError); usage != c.usage || !strings.HasPrefix(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
+		if usage := errors.As(err, new(exit.UsageError)); usage != c.usage || !strings.HasPrefix(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("got  %v\nwant %s", err, c.want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftrig/internal/host/output"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/envfile"
 )
 
@@ -120,7 +121,7 @@ func fromEntries(path string, entries []envfile.Entry, getenv func(string) strin
 		}
 		if e := check(s.value); e != nil && err == nil {
 			first, _, _ := strings.Cut(s.value, "\n") // an exported SSH_KEY may be the key itself
-			err = fmt.Errorf("%s: %s=%s: %w", s.origin(path), key, output.Shorten(first), e)
+			err = about.Option(key, fmt.Errorf("%s: %s=%s: %w", s.origin(path), key, output.Shorten(first), e))
 		}
 		return s.value
 	}

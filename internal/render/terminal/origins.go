@@ -2,15 +2,16 @@ package terminal
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
-	"raftrig/internal/text/secret"
+	"raftrig/internal/text/about"
 )
 
-// OriginsEnv passes Origins to fleet and the clients, as JSON.
+// OriginsEnv passes Origins to fleet and the clients, as JSON. Each program locates its own errors,
+// so that no other has to interpret their messages.
 const OriginsEnv = "RAFTRIG_ORIGINS"
 
 // Origins say where the options that were not typed are set, such as .env:3, by name.
@@ -22,35 +23,37 @@ func (o Origins) Env() string {
 	return OriginsEnv + "=" + string(text)
 }
 
-// subjectRE matches an option where a message is about it: at the start of a clause.
-// Advice, such as "use DURABLE=written", has a verb before the option.
-var subjectRE = regexp.MustCompile(`(?:^|: )([A-Z][A-Z0-9_]*)\b`)
-
-// Remark says where the options which a message is about are set. It is "" if they were typed.
-func (o Origins) Remark(message string) string {
-	var remarks []string
-	for _, m := range subjectRE.FindAllStringSubmatch(message, -1) {
-		name := m[1]
-		remark := name + " is set in " + o[name]
-		// A program that was run by another has already added its remark.
-		if o[name] != "" && !slices.Contains(remarks, remark) && !strings.Contains(message, name+" is set in ") {
-			remarks = append(remarks, remark)
-		}
-	}
-	if remarks == nil {
-		return ""
-	}
-	return " (" + strings.Join(remarks, "; ") + ")"
-}
-
 // InheritedOrigins returns those that raftrig has passed to this process.
 func InheritedOrigins() (origins Origins) {
 	_ = json.Unmarshal([]byte(os.Getenv(OriginsEnv)), &origins) // without raftrig there are none
 	return origins
 }
 
-// Error returns the error line of a client, without a newline.
-func Error(program, message string) string {
-	message = secret.Message(message)
-	return program + ": " + message + InheritedOrigins().Remark(message)
+// locatedError is an error whose message ends with the origins of some options.
+type locatedError struct {
+	err    error
+	remark string
+	// named are those options, with the ones that an earlier Locate has named.
+	named []string
+}
+
+func (e *locatedError) Error() string { return e.err.Error() + e.remark }
+func (e *locatedError) Unwrap() error { return e.err }
+
+// Locate adds to an error's message where the options are set that it is about (see package about).
+// It leaves out those that were typed, and those that an earlier Locate has named.
+func (o Origins) Locate(err error) error {
+	var named, remarks []string
+	if earlier, ok := errors.AsType[*locatedError](err); ok {
+		named = slices.Clone(earlier.named)
+	}
+	for _, name := range about.Options(err) {
+		if o[name] != "" && !slices.Contains(named, name) {
+			named, remarks = append(named, name), append(remarks, name+" is set in "+o[name])
+		}
+	}
+	if remarks == nil {
+		return err
+	}
+	return &locatedError{err, " (" + strings.Join(remarks, "; ") + ")", named}
 }

@@ -7,14 +7,20 @@ import "errors"
 // ErrNoSpace refuses a run whose requests would fill /dev/shm. Restarting the cluster frees it.
 var ErrNoSpace = errors.New("not enough room in /dev/shm")
 
-// kinds has each error by its code in record.Progress.
-var kinds = map[string]error{"no-space": ErrNoSpace}
+// kinds are the errors that keep their identity, by their codes. The first that matches counts.
+var kinds = []struct {
+	code string
+	err  error
+}{
+	{"no-space", ErrNoSpace},
+	{"unsupported", errors.ErrUnsupported},
+}
 
 // Code returns the code of an error's kind, or "" if it has none.
 func Code(err error) string {
-	for code, kind := range kinds {
-		if errors.Is(err, kind) {
-			return code
+	for _, kind := range kinds {
+		if errors.Is(err, kind.err) {
+			return kind.code
 		}
 	}
 	return ""
@@ -22,7 +28,12 @@ func Code(err error) string {
 
 // New returns the error of a client that has reported a code, which may be "", and a message.
 func New(code, message string) error {
-	return &reported{kinds[code], message}
+	for _, kind := range kinds {
+		if kind.code == code {
+			return &reported{kind.err, message}
+		}
+	}
+	return errors.New(message)
 }
 
 type reported struct {

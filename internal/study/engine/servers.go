@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,7 +12,6 @@ import (
 
 	"raftrig/internal/option"
 	"raftrig/internal/option/spec"
-	"raftrig/internal/render/terminal"
 	"raftrig/record"
 	"raftrig/rig"
 )
@@ -147,11 +145,9 @@ func (e *Engine) Fresh(ctx context.Context, servers spec.Servers, use func() err
 	if p, err = p.WithOwn(option.Strings(own)...); err != nil {
 		return err
 	}
-	var said rig.Capture
+	said := rig.Capture{Warning: e.passWarning}
 	var used error
-	streams := said.Streams(e.Again)
-	streams.Stderr = io.MultiWriter(streams.Stderr, &rig.Lines{Line: e.passWarning})
-	err = p.Fresh(ctx, streams, func(p *rig.Product) error {
+	err = p.Fresh(ctx, said.Streams(e.Again), func(p *rig.Product) error {
 		e.Product, e.used = p, false
 		used = use()
 		return nil
@@ -164,7 +160,7 @@ func (e *Engine) Fresh(ctx context.Context, servers spec.Servers, use func() err
 
 // passWarning shows a warning about the product's servers the first time that a start prints it.
 func (e *Engine) passWarning(line string) {
-	if strings.HasPrefix(line, terminal.WarningLabel(e.Name)) && !slices.Contains(e.warned, line) {
+	if !slices.Contains(e.warned, line) {
 		e.warned = append(e.warned, line)
 		fmt.Fprintln(e.Notes, line)
 	}

@@ -94,12 +94,11 @@ func probe(ctx context.Context, s *search.Search, subject *study.Subject, kinds 
 	return nil
 }
 
-// refusesTransfer tries one, for a product that does not declare NO_TRANSFER. A client's error
-// arrives only as text.
+// refusesTransfer tries one, for a product that does not declare NO_TRANSFER.
 func refusesTransfer(ctx context.Context, subject *study.Subject, nodes []engine.Node) bool {
 	to := nodes[max(0, slices.IndexFunc(nodes, func(n engine.Node) bool { return !n.Leads }))].Node
 	err := subject.Make(ctx, "transfer-leader", option.TO.To(to))
-	return err != nil && strings.Contains(err.Error(), errors.ErrUnsupported.Error())
+	return errors.Is(err, errors.ErrUnsupported)
 }
 
 // electionTimeout returns what the nodes report, or 0.
