@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 	"raftrig/loadgen/nodehttp"
 	"raftrig/loadgen/sock"
@@ -136,7 +137,7 @@ func ownAddress(ctx context.Context, given string, node netip.AddrPort) (netip.A
 // fits refuses a payload that is too short for its correlation ID, or too long for one datagram.
 func (s *system) fits(payload int) error {
 	if most := s.mtu.get() - frameHeaderLen - messageHeaderLen; payload < correlationLen || payload > most {
-		return loadgen.Usagef("SIZE %d: expected %d to %d bytes with -mtu %v: change SIZE or MTU", payload, correlationLen, most, s.mtu)
+		return about.Option("SIZE", loadgen.Usagef("SIZE %d: expected %d to %d bytes with -mtu %v: change SIZE or MTU", payload, correlationLen, most, s.mtu))
 	}
 	return nil
 }
@@ -213,7 +214,7 @@ func (s *system) Status(ctx context.Context) []loadgen.NodeStatus {
 
 // TransferLeader implements loadgen.System.
 func (s *system) TransferLeader(context.Context, int) error {
-	return fmt.Errorf("an Aeron cluster cannot hand leadership over: APPOINTED_LEADER=n at start pins it: %w", errors.ErrUnsupported)
+	return about.Option("APPOINTED_LEADER", fmt.Errorf("an Aeron cluster cannot hand leadership over: APPOINTED_LEADER=n at start pins it: %w", errors.ErrUnsupported))
 }
 
 // Close implements loadgen.System.

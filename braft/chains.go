@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
 )
@@ -30,7 +31,7 @@ func (w *workload) Set(s string) error {
 
 func (w *workload) check(c loadgen.Config) error {
 	if *w == compareExchange && c.Reads > 0 {
-		return loadgen.Usagef("WORKLOAD=compare-exchange has no reads: set READS=0")
+		return about.Option("WORKLOAD", loadgen.Usagef("WORKLOAD=compare-exchange has no reads: set READS=0"))
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"raftrig/internal/cluster/tlsfiles"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 	"raftrig/loadgen/nodehttp"
@@ -76,7 +77,7 @@ func (l *login) read(file string) error {
 	}
 	l.user, l.password, _ = strings.Cut(strings.TrimSpace(string(text)), ":")
 	if min(len(l.user), len(l.password)) == 0 || max(len(l.user), len(l.password)) > 127 || strings.Contains(l.user+l.password, "\n") {
-		return loadgen.Usagef("LOGIN=%s: the file must hold one line, name:password, 1 to 127 bytes each", file)
+		return about.Option("LOGIN", loadgen.Usagef("LOGIN=%s: the file must hold one line, name:password, 1 to 127 bytes each", file))
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"raftrig/internal/cluster"
 	"raftrig/internal/results/signals"
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 )
 
@@ -121,7 +122,7 @@ func (s *system) discover(ctx context.Context, endpoints []string, note func(str
 			}
 		}
 		if clusterID = cmp.Or(clusterID, a.cluster); clusterID != a.cluster {
-			return nil, nil, loadgen.Usagef("ENDPOINTS: %s belongs to another cluster than the endpoints before it", endpoints[i])
+			return nil, nil, about.Option("ENDPOINTS", loadgen.Usagef("ENDPOINTS: %s belongs to another cluster than the endpoints before it", endpoints[i]))
 		}
 		if given[a.member] = endpoints[i]; list == nil {
 			list = a.list
@@ -132,7 +133,7 @@ func (s *system) discover(ctx context.Context, endpoints []string, note func(str
 	case errors.Is(failure, cluster.ErrSilent) && signals.IsPassive(ctx):
 		return endpoints, nil, failure
 	case failure == nil || forLearner(failure):
-		return nil, nil, loadgen.Usagef("ENDPOINTS: a learner does not list the members: add a voting member")
+		return nil, nil, about.Option("ENDPOINTS", loadgen.Usagef("ENDPOINTS: a learner does not list the members: add a voting member"))
 	default:
 		return nil, nil, failure
 	}
@@ -152,7 +153,7 @@ func (s *system) discover(ctx context.Context, endpoints []string, note func(str
 			note(fmt.Sprintf("member %x has not started yet and is left out", m.id))
 			continue
 		case slices.Contains(hosts, host):
-			return nil, nil, loadgen.Usagef("ENDPOINTS: several members advertise %s: list the address of each member", host)
+			return nil, nil, about.Option("ENDPOINTS", loadgen.Usagef("ENDPOINTS: several members advertise %s: list the address of each member", host))
 		}
 		hosts, ids = append(hosts, host), append(ids, m.id)
 		names = append(names, fmt.Sprintf("%d %.40q", len(hosts), m.name))

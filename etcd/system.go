@@ -27,6 +27,7 @@ import (
 	"raftrig/internal/host/started"
 	"raftrig/internal/results/past"
 	"raftrig/internal/run/prometheus"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/endpoint"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/workload"
@@ -80,7 +81,7 @@ func Product() loadgen.Product {
 		Discover: func(ctx context.Context, endpoints []string, note func(string)) ([]string, error) {
 			hosts, err := endpoint.Parse(strings.Join(endpoints, ","), "http", "https")
 			if err != nil {
-				return nil, loadgen.Usagef("ENDPOINTS: %v", err)
+				return nil, about.Option("ENDPOINTS", loadgen.Usagef("ENDPOINTS: %v", err))
 			}
 			discovered = true
 			for i, url := range hosts {

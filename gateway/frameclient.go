@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"raftrig/gateway/internal/frame"
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
 )
@@ -21,7 +22,7 @@ type frameLink struct {
 func dialFrames(w loadgen.Wiring, c *remote) (loadgen.Client, error) {
 	p := frameProtocol{newProtocol(w)}
 	if levels := c.levels.Load(); c.reading && levels != nil && !slices.Contains(*levels, p.read) {
-		return nil, loadgen.Usagef("CONSISTENCY=%v: the running servers reject this level: choose another, or start them with it enabled (see the product's README)", w.Consistency)
+		return nil, about.Option("CONSISTENCY", loadgen.Usagef("CONSISTENCY=%v: the running servers reject this level: choose another, or start them with it enabled (see the product's README)", w.Consistency))
 	}
 	return follow.Dial(w, c.addrs, p, follow.Options{Request: frame.HeaderLen + p.most, FollowerReads: true})
 }

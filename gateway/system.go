@@ -14,6 +14,7 @@ import (
 
 	"raftrig/gateway/gatewaypb"
 	"raftrig/gateway/internal/frame"
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sock"
 	"raftrig/record"
@@ -44,7 +45,7 @@ func product(name string, port int, reads []loadgen.Consistency, open func([]net
 			reading = c.Reads > 0
 			if size := c.MeanSize(); c.Mode == loadgen.Closed && c.Threads*size > maxOutstandingBytes {
 				most := maxOutstandingBytes / size
-				return loadgen.Usagef("THREADS=%d: the leader accepts 128 MiB of outstanding requests, which is %d of %d bytes (THREADS=%d)", c.Threads, most, size, most)
+				return about.Option("THREADS", loadgen.Usagef("THREADS=%d: the leader accepts 128 MiB of outstanding requests, which is %d of %d bytes (THREADS=%d)", c.Threads, most, size, most))
 			}
 			return nil
 		},

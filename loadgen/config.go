@@ -208,13 +208,13 @@ func DefaultMaxInflight(rate int64, burst, size, limit int) int {
 func (c Config) Validate() error {
 	bound := func(option string, v, lo, hi int64) error {
 		if v < lo || v > hi {
-			return Usagef("%s=%d: expected %d to %d", option, v, lo, hi)
+			return about.Option(option, Usagef("%s=%d: expected %d to %d", option, v, lo, hi))
 		}
 		return nil
 	}
 	window := func(option string, d, lo time.Duration) error {
 		if d < lo || d > MaxDuration {
-			return Usagef("%s=%v: expected %v to %v", option, d, lo, MaxDuration)
+			return about.Option(option, Usagef("%s=%v: expected %v to %v", option, d, lo, MaxDuration))
 		}
 		return nil
 	}
@@ -232,7 +232,7 @@ func (c Config) Validate() error {
 	case Closed:
 		errs = append(errs, bound("THREADS", int64(c.Threads), 1, MaxSlots))
 		if c.Threads >= 1 && c.Lanes > c.Threads {
-			errs = append(errs, Usagef("LANES=%d: expected at most THREADS=%d, because each lane requires an outstanding request", c.Lanes, c.Threads))
+			errs = append(errs, about.Option("LANES", Usagef("LANES=%d: expected at most THREADS=%d, because each lane requires an outstanding request", c.Lanes, c.Threads)))
 		}
 	case Open:
 		errs = append(errs,
@@ -241,15 +241,15 @@ func (c Config) Validate() error {
 			bound("BURST", int64(c.Burst), 1, MaxSlots),
 			bound("MAX_INFLIGHT", int64(c.MaxInflight), 1, MaxSlots))
 		if c.Lanes >= 1 && c.Burst > c.MaxInflight/c.Lanes {
-			errs = append(errs, Usagef("BURST=%d: expected at most MAX_INFLIGHT / LANES = %d, because a larger burst is always dropped", c.Burst, c.MaxInflight/c.Lanes))
+			errs = append(errs, about.Option("BURST", Usagef("BURST=%d: expected at most MAX_INFLIGHT / LANES = %d, because a larger burst is always dropped", c.Burst, c.MaxInflight/c.Lanes)))
 		}
 	}
 	if c.Conns != 0 && (c.Conns < c.Lanes || c.Conns > c.Outstanding()) {
-		errs = append(errs, Usagef("CONNS=%d: expected at least one per lane and at most %d, one per outstanding request", c.Conns, c.Outstanding()))
+		errs = append(errs, about.Option("CONNS", Usagef("CONNS=%d: expected at least one per lane and at most %d, one per outstanding request", c.Conns, c.Outstanding())))
 	}
 	if c.Keys > 0 && c.Size >= 0 && c.Size <= MaxSize {
 		if most := mostKeys(c.MeanSize(), 1<<30); c.Keys > most {
-			errs = append(errs, Usagef("KEYS=%d: the values must fit in 1 GiB of memory per node, which allows %d keys of %d bytes (KEYS=%d)", c.Keys, most, c.MeanSize(), most))
+			errs = append(errs, about.Option("KEYS", Usagef("KEYS=%d: the values must fit in 1 GiB of memory per node, which allows %d keys of %d bytes (KEYS=%d)", c.Keys, most, c.MeanSize(), most)))
 		}
 	}
 	if c.keepsEndings() && cmp.Or(errs...) == nil {

@@ -8,6 +8,8 @@ import (
 	"io"
 	"slices"
 	"time"
+
+	"raftrig/internal/text/about"
 )
 
 // Ending is how one request of a run with faults ended: when it was due, when it ended,
@@ -94,13 +96,13 @@ func (c Config) validateEndings() error {
 	length, n := c.Warmup+c.Measure, c.offers()
 	switch to := c.change().RampTo; {
 	case to > 0 && (length > longestEndings || n > maxEndings):
-		return Usagef("RATE=%d..%d: a ramp records every request and is limited to %d in %v, and this one has %d in %v: shorten MEASURE or WARMUP",
-			c.Rate, to, maxEndings, longestEndings, n, length)
+		return about.Option("RATE", Usagef("RATE=%d..%d: a ramp records every request and is limited to %d in %v, and this one has %d in %v: shorten MEASURE or WARMUP",
+			c.Rate, to, maxEndings, longestEndings, n, length))
 	case length > longestEndings:
 		return Usagef("the run may take %v with this script, but the limit is %v: split the script", length, longestEndings)
 	case n > maxEndings:
-		return Usagef("RATE=%d: the run may take %v with this script and record %d requests, but the limit is %d: use RATE=%d",
-			c.Rate, length, n, maxEndings, c.Rate*maxEndings/n)
+		return about.Option("RATE", Usagef("RATE=%d: the run may take %v with this script and record %d requests, but the limit is %d: use RATE=%d",
+			c.Rate, length, n, maxEndings, c.Rate*maxEndings/n))
 	}
 	return nil
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"iter"
 	"slices"
+
+	"raftrig/internal/text/about"
 )
 
 // MaxGroups bounds the Raft groups of a cluster.
@@ -82,16 +84,16 @@ func (c Config) activeGroups() int {
 func (c Config) validateGroups() error {
 	switch groups := max(1, c.Groups); {
 	case c.Groups < 0 || c.Groups > MaxGroups:
-		return Usagef("RAFT_GROUPS=%d: expected 1 to %d", c.Groups, MaxGroups)
+		return about.Option("RAFT_GROUPS", Usagef("RAFT_GROUPS=%d: expected 1 to %d", c.Groups, MaxGroups))
 	case c.ActiveGroups < 0 || c.ActiveGroups > groups:
-		return Usagef("ACTIVE_GROUPS=%d: expected 1 to %d, the value of RAFT_GROUPS", c.ActiveGroups, groups)
+		return about.Option("ACTIVE_GROUPS", Usagef("ACTIVE_GROUPS=%d: expected 1 to %d, the value of RAFT_GROUPS", c.ActiveGroups, groups))
 	case groups == 1:
 	case c.Keys > 0 && c.Keys < int64(groups):
-		return Usagef("KEYS=%d: each of %d groups requires a key: raise KEYS, or lower SIZE or RAFT_GROUPS", c.Keys, groups)
+		return about.Option("KEYS", Usagef("KEYS=%d: each of %d groups requires a key: raise KEYS, or lower SIZE or RAFT_GROUPS", c.Keys, groups))
 	case c.ReadFrom != FromLeader:
-		return Usagef("READ_FROM=%v: with RAFT_GROUPS, each group's leader serves its reads: omit READ_FROM", c.ReadFrom)
+		return about.Option("READ_FROM", Usagef("READ_FROM=%v: with RAFT_GROUPS, each group's leader serves its reads: omit READ_FROM", c.ReadFrom))
 	case c.Workload != "":
-		return Usagef("WORKLOAD=%s: it requires one group: omit RAFT_GROUPS", c.Workload)
+		return about.Option("WORKLOAD", Usagef("WORKLOAD=%s: it requires one group: omit RAFT_GROUPS", c.Workload))
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package loadgen
 import (
 	"time"
 
+	"raftrig/internal/text/about"
 	"raftrig/record"
 )
 
@@ -94,19 +95,19 @@ func (c Config) validateChange() error {
 	change := c.change()
 	switch {
 	case change.RampTo < 0 || change.RampTo > MaxRate:
-		return Usagef("RATE=%d..%d: expected rates from 1 to %d", c.Rate, change.RampTo, MaxRate)
+		return about.Option("RATE", Usagef("RATE=%d..%d: expected rates from 1 to %d", c.Rate, change.RampTo, MaxRate))
 	case change.RampTo > 0 && len(change.Spikes) > 0:
-		return Usagef("RATE=%d..%d: a ramp cannot have spikes; use a constant rate", c.Rate, change.RampTo)
+		return about.Option("RATE", Usagef("RATE=%d..%d: a ramp cannot have spikes; use a constant rate", c.Rate, change.RampTo))
 	}
 	var free time.Duration
 	for _, s := range change.Spikes {
 		switch {
 		case s.Rate < 1 || s.Rate > MaxRate:
-			return Usagef("FAULTS: the spike at %v has a rate of %d; expected 1 to %d", s.At, s.Rate, MaxRate)
+			return about.Option("FAULTS", Usagef("FAULTS: the spike at %v has a rate of %d; expected 1 to %d", s.At, s.Rate, MaxRate))
 		case s.At < free:
-			return Usagef("FAULTS: the spike at %v overlaps the previous one; start it at %v or later", s.At, free)
+			return about.Option("FAULTS", Usagef("FAULTS: the spike at %v overlaps the previous one; start it at %v or later", s.At, free))
 		case s.For <= 0 || s.At > MaxDuration || s.For > MaxDuration:
-			return Usagef("FAULTS: the spike at %v lasts %v; expected a positive duration within %v", s.At, s.For, MaxDuration)
+			return about.Option("FAULTS", Usagef("FAULTS: the spike at %v lasts %v; expected a positive duration within %v", s.At, s.For, MaxDuration))
 		}
 		free = s.At + s.For
 	}

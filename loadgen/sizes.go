@@ -1,6 +1,9 @@
 package loadgen
 
-import "raftrig/record"
+import (
+	"raftrig/internal/text/about"
+	"raftrig/record"
+)
 
 // SizeOf returns the payload of the write with that number, in bytes. With a mix it is a
 // function of the number alone, so lanes and clients share no state, and a request that is sent
@@ -41,9 +44,9 @@ func validateSizes(mix *record.SizeMix, size int) error {
 	}
 	switch smallest, largest := mix.Range(); {
 	case smallest < NumberLen:
-		return Usagef("SIZE=%s: each size of a mix must be at least %d bytes, which identify the write", mix, NumberLen)
+		return about.Option("SIZE", Usagef("SIZE=%s: each size of a mix must be at least %d bytes, which identify the write", mix, NumberLen))
 	case largest != size:
-		return Usagef("SIZE=%s: Size is %d, but must be the largest size of the mix", mix, size)
+		return about.Option("SIZE", Usagef("SIZE=%s: Size is %d, but must be the largest size of the mix", mix, size))
 	}
 	return nil
 }

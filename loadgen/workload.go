@@ -1,6 +1,7 @@
 package loadgen
 
 import (
+	"raftrig/internal/text/about"
 	"raftrig/internal/workload"
 	"raftrig/record"
 )
@@ -55,15 +56,15 @@ func (c Config) validateWorkload() error {
 	switch {
 	case c.Workload == "":
 	case c.Workload != workload.Kubernetes:
-		return Usagef("WORKLOAD=%q: expected %s", c.Workload, workload.Kubernetes)
+		return about.Option("WORKLOAD", Usagef("WORKLOAD=%q: expected %s", c.Workload, workload.Kubernetes))
 	case c.Reads != workload.Reads:
-		return Usagef("READS=%v: %s has a fixed mix, with %v%% reads: omit READS", c.Reads, name, 100*workload.Reads)
+		return about.Option("READS", Usagef("READS=%v: %s has a fixed mix, with %v%% reads: omit READS", c.Reads, name, 100*workload.Reads))
 	case c.Consistency != Linearizable:
-		return Usagef("CONSISTENCY=%v: the reads of %s are linearizable: omit CONSISTENCY", c.Consistency, name)
+		return about.Option("CONSISTENCY", Usagef("CONSISTENCY=%v: the reads of %s are linearizable: omit CONSISTENCY", c.Consistency, name))
 	case c.ReadFrom != FromLeader:
-		return Usagef("READ_FROM=%v: %s reads from the leader: omit READ_FROM", c.ReadFrom, name)
+		return about.Option("READ_FROM", Usagef("READ_FROM=%v: %s reads from the leader: omit READ_FROM", c.ReadFrom, name))
 	case c.Size < NumberLen || c.Size > workload.MaxSize:
-		return Usagef("SIZE=%d: the objects of %s have %d bytes to %d KiB: change or omit SIZE", c.Size, name, NumberLen, workload.MaxSize>>10)
+		return about.Option("SIZE", Usagef("SIZE=%d: the objects of %s have %d bytes to %d KiB: change or omit SIZE", c.Size, name, NumberLen, workload.MaxSize>>10))
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/nats-io/nkeys"
 
 	"raftrig/internal/cluster/tlsfiles"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 )
@@ -92,7 +93,7 @@ func readLogin(file string) (l login, err error) {
 	default:
 		return login{Token: line}, nil
 	}
-	return l, loadgen.Usagef("LOGIN=%s: the file must hold name:password, a token, an NKey seed or NATS user credentials, in at most %d bytes", file, maxLogin)
+	return l, about.Option("LOGIN", loadgen.Usagef("LOGIN=%s: the file must hold name:password, a token, an NKey seed or NATS user credentials, in at most %d bytes", file, maxLogin))
 }
 
 // connect returns the CONNECT line. A login with a key signs the nonce of the greeting.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
@@ -248,7 +249,7 @@ func (p *protocol) take(l *follow.Link, f *frame) error {
 		if errors.As(err, new(*loadgen.AccessError)) {
 			p.w.Fail(err)
 		} else if bytes.Contains(f.args, []byte("Maximum Payload")) { // an account's limit is not in the greeting
-			p.w.Fail(fmt.Errorf("SIZE=%d exceeds the max_payload of node %d or of the account: use a smaller one", p.w.Size, l.Node))
+			p.w.Fail(about.Option("SIZE", fmt.Errorf("SIZE=%d exceeds the max_payload of node %d or of the account: use a smaller one", p.w.Size, l.Node)))
 		}
 		return err
 	case "+OK":

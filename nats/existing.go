@@ -17,6 +17,7 @@ import (
 	"raftrig/internal/cluster"
 	"raftrig/internal/system/parallel"
 	"raftrig/internal/system/wait"
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sock"
 	"raftrig/record"
@@ -115,7 +116,7 @@ func (a *access) servers(ctx context.Context, endpoints []string, port int, othe
 		}
 		g, err := answers[i].greeting, answers[i].err
 		if err == nil && first != nil && g.Cluster != first.Cluster {
-			return nil, firstAddr, loadgen.Usagef("ENDPOINTS: %s belongs to another cluster than the endpoints before it", queue[i])
+			return nil, firstAddr, about.Option("ENDPOINTS", loadgen.Usagef("ENDPOINTS: %s belongs to another cluster than the endpoints before it", queue[i]))
 		}
 		if err != nil {
 			failures = append(failures, fmt.Errorf("endpoint %s: %w", queue[i], err))

@@ -14,6 +14,7 @@ import (
 	"raftrig/internal/cluster"
 	"raftrig/internal/system/parallel"
 	"raftrig/internal/system/wait"
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 )
 
@@ -30,7 +31,7 @@ const (
 	groupPrefix = stream + "-"
 )
 
-var errExistingGroups = loadgen.Usagef("RAFT_GROUPS: raftrig creates only one stream on an existing cluster: omit RAFT_GROUPS or ENDPOINTS")
+var errExistingGroups = about.Option("RAFT_GROUPS", loadgen.Usagef("RAFT_GROUPS: raftrig creates only one stream on an existing cluster: omit RAFT_GROUPS or ENDPOINTS"))
 
 // streams is how many a cluster has, one for each Raft group.
 type streams int
@@ -123,7 +124,7 @@ func (s *system) formGroups(ctx context.Context, want streams, did func(string))
 		case s.existing.Load():
 			return "", errExistingGroups
 		case servers[0].lacksRaftz():
-			return "", loadgen.Usagef("RAFT_GROUPS requires nats-server 2.10.17 or later, which reports its terms")
+			return "", about.Option("RAFT_GROUPS", loadgen.Usagef("RAFT_GROUPS requires nats-server 2.10.17 or later, which reports its terms"))
 		case s.streams() != want:
 			return "", otherCount(s.streams(), want)
 		case err == nil && cluster.Leaderless(nodes) == "":

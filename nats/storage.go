@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 )
 
@@ -272,9 +273,9 @@ func (s *system) Reserve(ctx context.Context, c loadgen.Config) (estimate string
 	defer t.close()
 	switch size, payload, message := int64(c.Size), t.greeting.MaxPayload, r.Config.MaxMessage; {
 	case payload > 0 && size > payload:
-		return "", loadgen.Usagef("SIZE=%d exceeds the max_payload of server %.40q: use at most %d", size, t.greeting.Name, payload)
+		return "", about.Option("SIZE", loadgen.Usagef("SIZE=%d exceeds the max_payload of server %.40q: use at most %d", size, t.greeting.Name, payload))
 	case message > 0 && size > message:
-		return "", loadgen.Usagef("SIZE=%d exceeds the max_msg_size of stream %s: use at most %d", size, stream, message)
+		return "", about.Option("SIZE", loadgen.Usagef("SIZE=%d exceeds the max_msg_size of stream %s: use at most %d", size, stream, message))
 	}
 	sp, err := t.space(r.Config.Storage, r.Config.Replicas)
 	if err != nil {

@@ -25,6 +25,7 @@ import (
 	"raftrig/internal/host/started"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/system/wait"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/endpoint"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
@@ -77,7 +78,7 @@ func Product() loadgen.Product {
 		},
 		Open: func(ctx context.Context, hosts []string) (loadgen.System, error) {
 			if groups < 0 || groups > maxGroups {
-				return nil, loadgen.Usagef("RAFT_GROUPS=%d: expected 1 to %d", groups, maxGroups)
+				return nil, about.Option("RAFT_GROUPS", loadgen.Usagef("RAFT_GROUPS=%d: expected 1 to %d", groups, maxGroups))
 			}
 			addrs, err := sock.Resolve(ctx, hosts, port)
 			if err != nil {
@@ -125,7 +126,7 @@ func Product() loadgen.Product {
 				return nil, errExistingGroups
 			}
 			if endpoints, err = endpoint.Parse(strings.Join(endpoints, ","), "nats", "tls"); err != nil {
-				return nil, loadgen.Usagef("ENDPOINTS: %v", err)
+				return nil, about.Option("ENDPOINTS", loadgen.Usagef("ENDPOINTS: %v", err))
 			}
 			if known, err = read(slices.ContainsFunc(endpoints, func(e string) bool { return strings.HasPrefix(e, "tls://") })); err != nil {
 				return nil, err

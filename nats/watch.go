@@ -15,6 +15,7 @@ import (
 	"raftrig/internal/cluster"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/system/wait"
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -48,7 +49,7 @@ type target struct {
 // it reaches none of them, it returns another through which the stream can be asked.
 func (a *access) discoverTarget(ctx context.Context, endpoints []string, port int, name string, note func(string)) (*target, []string, error) {
 	if name != "" && !isStreamName(name) {
-		return nil, nil, loadgen.Usagef("STREAM=%.60q: expected the name of one stream, without spaces, dots or wildcards", name)
+		return nil, nil, about.Option("STREAM", loadgen.Usagef("STREAM=%.60q: expected the name of one stream, without spaces, dots or wildcards", name))
 	}
 	disabled := map[string]string{}
 	byName, first, err := a.servers(ctx, endpoints, port, disabled, func(err error) { note(err.Error()) })
@@ -71,7 +72,7 @@ func (a *access) discoverTarget(ctx context.Context, endpoints []string, port in
 	peers, described := t.stream.peers(), "stream "+quoted(t.stream.Config.Name)+why
 	switch {
 	case refusedWith(err, noStream):
-		return nil, nil, loadgen.Usagef("STREAM=%.60q: the account has no such stream; leave STREAM out to watch the busiest", name)
+		return nil, nil, about.Option("STREAM", loadgen.Usagef("STREAM=%.60q: the account has no such stream; leave STREAM out to watch the busiest", name))
 	case unavailable(err) || err == errDisabled:
 		t.stream, peers, described = replica{}, servers, fmt.Sprintf("no stream is followed (%v)", err)
 	case err != nil:

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"raftrig/internal/httpclient/textvalue"
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
 	"raftrig/loadgen/nodehttp"
@@ -37,7 +38,7 @@ func Product() loadgen.Product {
 		},
 		Check: func(c loadgen.Config) error {
 			if most := maxRequest - len(newWrite(nil, 0).body); c.Size > most {
-				return loadgen.Usagef("SIZE=%d: a request is a JSON body of 1 MiB at most, which holds 0 to %d bytes", c.Size, most)
+				return about.Option("SIZE", loadgen.Usagef("SIZE=%d: a request is a JSON body of 1 MiB at most, which holds 0 to %d bytes", c.Size, most))
 			}
 			return nil
 		},

@@ -179,7 +179,7 @@ func (c client) adoptExisting(ctx context.Context, s Streams) error {
 	case !existingCluster(c.options):
 		return nil
 	case !c.options.On(option.FOREIGN):
-		return exit.Usagef("ENDPOINTS names an existing cluster: FOREIGN=1 allows the runs to write there")
+		return option.About(option.ENDPOINTS, exit.Usagef("ENDPOINTS names an existing cluster: FOREIGN=1 allows the runs to write there"))
 	case c.desc.Form == nil:
 		return nil
 	}

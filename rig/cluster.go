@@ -171,7 +171,7 @@ func (c ownCluster) checkRelease(ctx context.Context) error {
 	want := serverFile(c.product.name, c.desc.Server.Command)
 	for _, n := range nodes {
 		if n.Alive() && serverFile(c.product.name, n.Argv) != want {
-			return exit.Usagef("%s: node %d runs another build: stop the cluster, and give the option to up", option.SERVER_VERSION.Is(version), n.Node)
+			return option.About(option.SERVER_VERSION, exit.Usagef("%s: node %d runs another build: stop the cluster, and give the option to up", option.SERVER_VERSION.Is(version), n.Node))
 		}
 	}
 	return nil

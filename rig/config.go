@@ -86,7 +86,7 @@ func (d *described) readTemplate() (template, error) {
 		return string(text), err
 	})
 	if err != nil {
-		return template{}, exit.Usagef("SERVER_CONFIG: %s: %v: name the servers' configuration file", file, err)
+		return template{}, option.About(option.SERVER_CONFIG, exit.Usagef("SERVER_CONFIG: %s: %v: name the servers' configuration file", file, err))
 	}
 	return template{file, text}, nil
 }

@@ -70,7 +70,7 @@ func (f faultSetup) checkSteps() error {
 		}
 	}
 	if f.script.Has(fault.Transfer) && !f.script.IsDefault() && can.NoTransfer {
-		return exit.Usagef("FAULTS: %s cannot transfer its leadership: remove that step, or pause the leader instead", name)
+		return option.About(option.FAULTS, exit.Usagef("FAULTS: %s cannot transfer its leadership: remove that step, or pause the leader instead", name))
 	}
 	return nil
 }
@@ -81,9 +81,9 @@ func (f faultSetup) checkDisks(servers serverOptions) error {
 		switch {
 		case !f.script.Has(kind):
 		case servers.movesData():
-			return exit.Usagef("FAULTS: %s requires a log on the temporary disks of local nodes: remove the servers' own data directory or configuration file", kind)
+			return option.About(option.FAULTS, exit.Usagef("FAULTS: %s requires a log on the temporary disks of local nodes: remove the servers' own data directory or configuration file", kind))
 		case f.options.Has(option.DATA_DIR) || f.options.Text(option.DURABLE) == record.Memory:
-			return exit.Usagef("FAULTS: %s requires a log on the temporary disks of local nodes: remove DATA_DIR and DURABLE=memory", kind)
+			return option.About(option.FAULTS, exit.Usagef("FAULTS: %s requires a log on the temporary disks of local nodes: remove DATA_DIR and DURABLE=memory", kind))
 		}
 	}
 	return nil
@@ -149,7 +149,7 @@ func (f faultSetup) durability(offered []string) string {
 func prepareFaults(ctx context.Context, d *described) (_ *described, private control.AloneRequest, err error) {
 	rate, err := typed.Rate(d.options.OrDefault(option.RATE))
 	if err != nil {
-		return nil, private, exit.Usagef("RATE=%s: %v", d.options.Text(option.RATE), err)
+		return nil, private, option.About(option.RATE, exit.Usagef("RATE=%s: %v", d.options.Text(option.RATE), err))
 	}
 	setup := newFaultSetup(d)
 	if err := setup.checkSteps(); err != nil {

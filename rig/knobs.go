@@ -7,6 +7,7 @@ import (
 
 	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
+	"raftrig/internal/text/about"
 )
 
 // knobReader selects the options that a product's client takes as its knobs.
@@ -37,7 +38,7 @@ func (k knobReader) values(ctx context.Context, except ...option.Key) ([]string,
 	for _, v := range k.line.canonical {
 		hasEffect := v.Value != "" && v.String() != option.READS.Is(0)
 		if hasEffect && option.IsKnob(v.Name) && !slices.Contains(names, v.Name) && !k.product.refersTo(v.Name) {
-			return nil, exit.Usagef("%s: the client of %s does not support this option", v.Name, k.product.name)
+			return nil, about.Option(v.Name, exit.Usagef("%s: the client of %s does not support this option", v.Name, k.product.name))
 		}
 	}
 	var knobs []string

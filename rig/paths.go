@@ -26,21 +26,21 @@ func checkPaths(product identity, options option.Set, out string) error {
 	}
 	if file := options.Text(option.RECORD); file != "" && readsRecord(command) {
 		if _, err := record.Read(product.fromRoot(file)); errors.Is(err, fs.ErrNotExist) {
-			return exit.Usagef("RECORD=%s: no such file: name a run's record, or omit it to use the latest", file)
+			return option.About(option.RECORD, exit.Usagef("RECORD=%s: no such file: name a run's record, or omit it to use the latest", file))
 		}
 	}
 	if !makesRuns(command) {
 		return nil
 	}
 	if err := writable(product.fromRoot(out)); err != nil {
-		return exit.Usagef("OUT=%s: %v: name a folder that you can write to", out, err)
+		return option.About(option.OUT, exit.Usagef("OUT=%s: %v: name a folder that you can write to", out, err))
 	}
 	if prefix := options.Text(option.HDR_OUT); prefix != "" {
 		if err := writable(product.fromRoot(filepath.Dir(prefix))); err != nil {
-			return exit.Usagef("HDR_OUT=%s: %v: name a file in a folder that you can write to", prefix, err)
+			return option.About(option.HDR_OUT, exit.Usagef("HDR_OUT=%s: %v: name a file in a folder that you can write to", prefix, err))
 		}
 		if err := owned.CheckHistograms(product.fromRoot(prefix)); err != nil {
-			return exit.Usagef("HDR_OUT=%s: %v", prefix, err)
+			return option.About(option.HDR_OUT, exit.Usagef("HDR_OUT=%s: %v", prefix, err))
 		}
 	}
 	return nil

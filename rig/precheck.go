@@ -38,7 +38,7 @@ func (p *Product) Precheck(ctx context.Context, command string) error {
 	case hooksOf(d.desc).changes(command): // the Makefile decides what it accepts
 		return checkMakefileLines(d.identity, d.desc, d.template)
 	case needs && !d.options.Has(need.key):
-		return exit.Usagef("%s is missing: %s requires it, as in %s", need.key, command, need.key.Is(need.example))
+		return option.About(need.key, exit.Usagef("%s is missing: %s requires it, as in %s", need.key, command, need.key.Is(need.example)))
 	case command == "conformance":
 		err = checkConformance(d.name, d.desc, d.options)
 	case command == "tune":
@@ -70,7 +70,7 @@ func checkConformance(product string, desc *describe.Description, options option
 	case !desc.HTTP && desc.Capabilities.Frontend != record.Common:
 		return errNotCommon
 	case desc.HTTP && options.Has(option.RULES):
-		return exit.Usagef("RULES applies to the common front end only: omit it")
+		return option.About(option.RULES, exit.Usagef("RULES applies to the common front end only: omit it"))
 	case desc.HTTP && existingCluster(options):
 		return exit.Usagef("conformance writes, so it tests only a cluster that up has started: omit ENDPOINTS")
 	}
@@ -116,7 +116,7 @@ func refusedLoad(options option.Set, check func(args []string) error) error {
 	x := option.ComparisonNamed(command)
 	searches := option.IsSearch(options.Text(option.FAULTS)) || option.IsAll(options.Text(option.FAULTS))
 	if searches && command != "faults" {
-		return exit.Usagef("%s: %s requires a script: only the command faults takes this value", options.Get(option.FAULTS).Var, command)
+		return option.About(option.FAULTS, exit.Usagef("%s: %s requires a script: only the command faults takes this value", options.Get(option.FAULTS).Var, command))
 	}
 	except, loads := option.PerRun(), [][]string{{"MODE=open", "RATE=1"}, {"MODE=open", "RATE=1000"}, {"MODE=open", "RATE=100000"}}
 	if command == "client" || command == "power" || x != nil && x.Scope == option.FreshClusters {

@@ -27,7 +27,7 @@ func savedLogsOptions(product string, line commandLine, command string) (option.
 func diagnoseLogs(ctx context.Context, s Streams, product identity, line option.Set) (err error) {
 	for _, k := range []option.Key{option.PROMETHEUS, option.PROMETHEUS_HEADERS, option.MATCH, option.ENDPOINTS, option.MONITOR_AT, option.MEASURE, option.FOREIGN, option.RATE, option.SIZE} {
 		if line.Has(k) {
-			return exit.Usagef("%s does not apply to LOGS, with which diagnose only reads files: remove one of them", k)
+			return option.About(k, exit.Usagef("%s does not apply to LOGS, with which diagnose only reads files: remove one of them", k))
 		}
 	}
 	q := savedlogs.Query{Product: product.name, Stdin: os.Stdin, Now: time.Now()}

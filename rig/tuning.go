@@ -41,7 +41,7 @@ func (t tuning) appendedOptions() (keys []option.Key) {
 // check refuses a search that could only measure noise, because its settings would not reach the servers.
 func (t tuning) check(ctx context.Context) error {
 	if existingCluster(t.start.options) {
-		return exit.Usagef("ENDPOINTS names an existing cluster, but tune restarts the servers for every run: remove it, and give that cluster's settings to a test cluster")
+		return option.About(option.ENDPOINTS, exit.Usagef("ENDPOINTS names an existing cluster, but tune restarts the servers for every run: remove it, and give that cluster's settings to a test cluster"))
 	}
 	settings, err := tunable.Of(t.start.name, t.try)
 	if err != nil {

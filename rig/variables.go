@@ -12,6 +12,7 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/osfile"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/endpoint"
 	"raftrig/internal/text/listing"
 )
@@ -39,7 +40,7 @@ func withToolVariables(ctx context.Context, s Streams, d *described, h hosts, wr
 		options = append(options, v.Option+"="+toolValue(v))
 		// Each is checked as it is added, so that an error names its variable.
 		if _, err := d.line.with(d.forOptions(), options...); err != nil {
-			return nil, exit.Usagef("%s: %v", v.Name, err)
+			return nil, about.Option(v.Name, exit.Usagef("%s: %v", v.Name, err))
 		}
 	}
 	s.notef("using %s from the environment", namesOf(set))

@@ -30,6 +30,8 @@ import (
 	"fmt"
 	"math"
 	"time"
+
+	"raftrig/internal/text/about"
 )
 
 // Frame is what surrounds a message on the wire.
@@ -109,7 +111,7 @@ func (p Path) Validate() error {
 	case p.HeaderBytes < 0 || p.HeaderBytes > 1024:
 		return fmt.Errorf("header %d: expected 0 to 1024 bytes", p.HeaderBytes)
 	case p.MTU < MinMTU || p.MTU > MaxMTU || p.MTU%frameAlignment != 0:
-		return fmt.Errorf("MTU %d: expected a multiple of %d from %d to %d bytes", p.MTU, frameAlignment, MinMTU, MaxMTU)
+		return about.Option("MTU", fmt.Errorf("MTU %d: expected a multiple of %d from %d to %d bytes", p.MTU, frameAlignment, MinMTU, MaxMTU))
 	case p.OverheadBytes < 0 || p.OverheadBytes >= p.MTU:
 		return fmt.Errorf("overhead %d: expected 0 to below the MTU, %d bytes", p.OverheadBytes, p.MTU)
 	}

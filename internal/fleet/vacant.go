@@ -14,6 +14,7 @@ import (
 
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/host/wire"
+	"raftrig/internal/text/about"
 )
 
 // Vacant returns an error if a command that starts its own cluster on the
@@ -44,7 +45,7 @@ func Vacant(ctx context.Context, inv inventory.Inventory, root string) error {
 		}
 	}
 	if i := slices.IndexFunc(inv.Hosts(), inventory.HasPort); i >= 0 {
-		return fmt.Errorf("NODE%d=%s is an existing cluster: remove it from the inventory", i+1, inv.Hosts()[i])
+		return about.Option("NODE", fmt.Errorf("NODE%d=%s is an existing cluster: remove it from the inventory", i+1, inv.Hosts()[i]))
 	}
 	if inv.Transport != inventory.TransportLocal {
 		return nil

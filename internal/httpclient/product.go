@@ -12,6 +12,7 @@ import (
 
 	"raftrig/internal/httpclient/httpapi"
 	"raftrig/internal/httpclient/textvalue"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/endpoint"
 	"raftrig/loadgen"
 )
@@ -49,7 +50,7 @@ func Product(d *httpapi.Description) loadgen.Product {
 			existing = true
 			hosts, err := endpoint.Parse(strings.Join(endpoints, ","), "http")
 			if err != nil {
-				return nil, loadgen.Usagef("ENDPOINTS: %v", err)
+				return nil, about.Option("ENDPOINTS", loadgen.Usagef("ENDPOINTS: %v", err))
 			}
 			for i := range hosts {
 				hosts[i] = strings.TrimPrefix(hosts[i], "http://")
@@ -65,7 +66,7 @@ func checkSize(c loadgen.Config) error {
 		smallest, _ = c.Sizes.Range()
 	}
 	if smallest < textvalue.NumberLen {
-		return loadgen.Usagef("SIZE=%d: a value is text, and requires at least %d bytes, which identify the write", smallest, textvalue.NumberLen)
+		return about.Option("SIZE", loadgen.Usagef("SIZE=%d: a value is text, and requires at least %d bytes, which identify the write", smallest, textvalue.NumberLen))
 	}
 	return nil
 }

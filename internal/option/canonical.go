@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/text/about"
 )
 
 // redefines reports whether the product's Makefile has its own meaning for an option's name.
@@ -61,7 +62,7 @@ func Canonical(p Product, given []Var) (vars []Var, err error) {
 		vars = append(vars, v.Var)
 	}
 	if slices.Contains(vars, Var{FRONTEND.name, "common"}) && !p.IsLibrary() && !slices.Contains(p.Uses, FRONTEND.name) {
-		return nil, fmt.Errorf("FRONTEND=common: %s has only its own protocol: omit FRONTEND, or select a library (%s)", p.Name, strings.Join(catalog.Names(catalog.Product.IsLibrary), ", "))
+		return nil, about.Option("FRONTEND", fmt.Errorf("FRONTEND=common: %s has only its own protocol: omit FRONTEND, or select a library (%s)", p.Name, strings.Join(catalog.Names(catalog.Product.IsLibrary), ", ")))
 	}
 	if err := checkServerChoice(p, vars); err != nil {
 		return nil, err

@@ -169,7 +169,7 @@ func (o *Option) Parse(value string) (string, error) {
 		subject, value = o.Name, strings.NewReplacer("\n", " ", "\r", " ").Replace(value)
 	}
 	if strings.ContainsAny(value, "\n\r\x00") {
-		return "", fmt.Errorf("%s contains a line break: put the value on one line", o.Name)
+		return "", about.Option(o.Name, fmt.Errorf("%s contains a line break: put the value on one line", o.Name))
 	}
 	if err := secret.CheckEndpoints(value); err != nil && o.Name == "ENDPOINTS" {
 		return "", err

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/typed"
 )
@@ -65,7 +66,7 @@ func Release(product, value string) (string, error) {
 	}
 	if !strings.Contains(parsed, "@") {
 		if err := supports(product, parsed); err != nil {
-			return "", fmt.Errorf("%s=%s: %w", SERVER_VERSION.name, value, err)
+			return "", about.Option("SERVER_VERSION", fmt.Errorf("%s=%s: %w", SERVER_VERSION.name, value, err))
 		}
 		return parsed, nil
 	}
@@ -111,7 +112,7 @@ func (s Selection) CheckRelease(value string) error {
 	if i := slices.IndexFunc(names, func(name string) bool { return supports(name, value) == nil }); i >= 0 {
 		example = names[i]
 	}
-	return fmt.Errorf("%s=%s: several products are selected: name the one that it is for, as in %[1]s=%[3]s@%[2]s", SERVER_VERSION.name, value, example)
+	return about.Option("SERVER_VERSION", fmt.Errorf("%s=%s: several products are selected: name the one that it is for, as in %[1]s=%[3]s@%[2]s", SERVER_VERSION.name, value, example))
 }
 
 // UnusedRelease returns a problem if a value of SERVER_VERSION names only products that are not

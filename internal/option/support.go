@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/text/about"
 	"raftrig/record"
 )
 
@@ -79,7 +80,7 @@ func (s Set) CheckRefusals() error {
 	for o := range rows {
 		for _, r := range o.refusals() {
 			if s.meets(o, r) && s.InEffect(o) {
-				return fmt.Errorf("%s: %s", o.Name, strings.ReplaceAll(r.Why, "COMMAND", s.command))
+				return about.Option(o.Name, fmt.Errorf("%s: %s", o.Name, strings.ReplaceAll(r.Why, "COMMAND", s.command)))
 			}
 		}
 	}

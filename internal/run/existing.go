@@ -6,6 +6,7 @@ import (
 
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/run/target"
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -29,9 +30,9 @@ func adoptExisting(ctx context.Context, t *target.Target, k *knobs.Knobs, note f
 	silent = false
 	switch {
 	case k.Faults != "":
-		return loadgen.Usagef("FAULTS: faults cannot be injected into an existing cluster")
+		return about.Option("FAULTS", loadgen.Usagef("FAULTS: faults cannot be injected into an existing cluster"))
 	case !k.Foreign:
-		return loadgen.Usagef("ENDPOINTS names an existing cluster: FOREIGN=1 writes there, to %s", k.Writes())
+		return about.Option("ENDPOINTS", loadgen.Usagef("ENDPOINTS names an existing cluster: FOREIGN=1 writes there, to %s", k.Writes()))
 	case t.Product.Form == nil:
 		return nil
 	}

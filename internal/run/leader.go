@@ -11,6 +11,7 @@ import (
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/run/safety"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/hint"
 	"raftrig/internal/text/listing"
 	"raftrig/loadgen"
@@ -66,7 +67,7 @@ func (l *leadership) checkMayWrite() error {
 // transferTo makes a node the leader of a single Raft group, unless it is down.
 func (l *leadership) transferTo(ctx context.Context, want int) error {
 	if highest := l.nodes[len(l.nodes)-1].Node; want > highest {
-		return loadgen.Usagef("LEADER=%d: the cluster has nodes 1 to %d", want, highest)
+		return about.Option("LEADER", loadgen.Usagef("LEADER=%d: the cluster has nodes 1 to %d", want, highest))
 	}
 	leader := loadgen.Leading(l.nodes).Node
 	if leader == want || loadgen.StatusOf(l.nodes, want).Err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/system/owned"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/redact"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -39,11 +40,11 @@ type output struct {
 // a full disk is found before the load. base becomes the first partial record.
 func openOutput(k *knobs.Knobs, base record.Run, cleanups *cleanupStack) (*output, error) {
 	if err := os.MkdirAll(k.Out, 0o755); err != nil {
-		return nil, fmt.Errorf("OUT: %w", err)
+		return nil, about.Option("OUT", fmt.Errorf("OUT: %w", err))
 	}
 	if k.HDROut != "" {
 		if err := owned.CheckHistograms(k.HDROut); err != nil {
-			return nil, fmt.Errorf("HDR_OUT: %w", err)
+			return nil, about.Option("HDR_OUT", fmt.Errorf("HDR_OUT: %w", err))
 		}
 	}
 	base.Knobs.Mode, base.Knobs.Rate, base.Knobs.Threads = k.Mode.String(), k.Rate, k.Threads
@@ -51,11 +52,11 @@ func openOutput(k *knobs.Knobs, base record.Run, cleanups *cleanupStack) (*outpu
 	base.Verdict.Reasons = []record.Reason{{Code: "interrupted", Text: "the client exited before anything was recorded"}}
 	o := &output{dir: k.Out, hdrPrefix: k.HDROut, partial: filepath.Join(k.Out, record.FileName(&base)+PartialSuffix), limits: k.Limits}
 	if err := record.Write(o.partial, &base); err != nil {
-		return nil, fmt.Errorf("OUT: %w: free some space or choose another folder", err)
+		return nil, about.Option("OUT", fmt.Errorf("OUT: %w: free some space or choose another folder", err))
 	}
 	cleanups.add(o.close)
 	if err := o.openLog(o.hdrPrefix); err != nil {
-		return nil, fmt.Errorf("HDR_OUT: %w: free some space or choose another prefix", err)
+		return nil, about.Option("HDR_OUT", fmt.Errorf("HDR_OUT: %w: free some space or choose another prefix", err))
 	}
 	return o, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"raftrig/internal/cluster"
 	"raftrig/internal/system/parallel"
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -28,7 +29,7 @@ func chooseReaders(ctx context.Context, sys loadgen.System, nodes []loadgen.Node
 		return nil, nil
 	}
 	if nodes[len(nodes)-1].Node > loadgen.MaxReader {
-		return nil, loadgen.Usagef("READ_FROM=%v: supports at most %d nodes: omit READ_FROM", load.ReadFrom, loadgen.MaxReader)
+		return nil, about.Option("READ_FROM", loadgen.Usagef("READ_FROM=%v: supports at most %d nodes: omit READ_FROM", load.ReadFrom, loadgen.MaxReader))
 	}
 	up := slices.DeleteFunc(slices.Clone(nodes), func(n loadgen.NodeStatus) bool { return n.Err != nil })
 	serves, err := tryReads(ctx, sys, *load, cluster.Numbers(up))
@@ -41,8 +42,8 @@ func chooseReaders(ctx context.Context, sys loadgen.System, nodes []loadgen.Node
 		case n.Learner:
 			note(fmt.Sprintf("node %d is a non-voter that rejects %v reads, and gets none", n.Node, load.Consistency))
 		default:
-			return nil, loadgen.Usagef("READ_FROM=%v: node %d does not serve %v reads: omit READ_FROM, or use a CONSISTENCY that this product's followers serve (docs/geography.md)",
-				load.ReadFrom, n.Node, load.Consistency)
+			return nil, about.Option("READ_FROM", loadgen.Usagef("READ_FROM=%v: node %d does not serve %v reads: omit READ_FROM, or use a CONSISTENCY that this product's followers serve (docs/geography.md)",
+				load.ReadFrom, n.Node, load.Consistency))
 		}
 	}
 	trips, err := roundTrips(ctx, slices.DeleteFunc(up, func(n loadgen.NodeStatus) bool { return !serves[n.Node] }))
@@ -85,12 +86,12 @@ func tryReads(ctx context.Context, sys loadgen.System, c loadgen.Config, nodes [
 		for id := range uint32(len(nodes)) {
 			outstanding++
 			if !await(cluster.ChangeTimeout, func() bool { return client.Submit(id, loadgen.Operation{Kind: loadgen.Read}) }) {
-				return nil, cmp.Or(failure, fmt.Errorf("READ_FROM: a first read could not be sent within %v: see the servers' logs", cluster.ChangeTimeout))
+				return nil, cmp.Or(failure, about.Option("READ_FROM", fmt.Errorf("READ_FROM: a first read could not be sent within %v: see the servers' logs", cluster.ChangeTimeout)))
 			}
 		}
 		client.Flush()
 		if !await(cluster.ChangeTimeout, func() bool { return outstanding == 0 }) {
-			return nil, cmp.Or(failure, fmt.Errorf("READ_FROM: a first read was not answered within %v: see the servers' logs", cluster.ChangeTimeout))
+			return nil, cmp.Or(failure, about.Option("READ_FROM", fmt.Errorf("READ_FROM: a first read was not answered within %v: see the servers' logs", cluster.ChangeTimeout)))
 		}
 		if len(serves) == len(nodes) {
 			break
@@ -106,7 +107,7 @@ func roundTrips(ctx context.Context, nodes []loadgen.NodeStatus) (map[int]time.D
 	trips := map[int]time.Duration{}
 	for i, n := range nodes {
 		if trips[n.Node] = least[i]; errs[i] != nil {
-			return nil, fmt.Errorf("READ_FROM: measuring the round trip to node %d: %w", n.Node, errs[i])
+			return nil, about.Option("READ_FROM", fmt.Errorf("READ_FROM: measuring the round trip to node %d: %w", n.Node, errs[i]))
 		}
 	}
 	return trips, nil

@@ -11,6 +11,7 @@ import (
 	"raftrig/internal/fault"
 	"raftrig/internal/fault/faultrun"
 	"raftrig/internal/option/knobs"
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -52,14 +53,14 @@ func readScript(k *knobs.Knobs, hosts int, zones []string) (*script, error) {
 		return nil, nil
 	}
 	if k.Mode != loadgen.Open {
-		return nil, loadgen.Usagef("FAULTS: requires an open loop: use MODE=open RATE=500")
+		return nil, about.Option("FAULTS", loadgen.Usagef("FAULTS: requires an open loop: use MODE=open RATE=500"))
 	}
 	steps, err := fault.Read(k.Faults, hosts)
 	if err == nil {
 		steps, err = steps.InZones(zones)
 	}
 	if err != nil {
-		return nil, loadgen.Usagef("FAULTS: %v", err)
+		return nil, about.Option("FAULTS", loadgen.Usagef("FAULTS: %v", err))
 	}
 	s := &script{steps: steps, minWindow: k.Measure, stateBytes: k.StateBytes()}
 	for _, step := range steps {
@@ -93,12 +94,12 @@ func (s *script) findInjector(ctx context.Context, dial fleetDialer, cleanups *c
 		}
 		if s.injector == nil {
 			if s.injector, err = dial(); err != nil {
-				return loadgen.Usagef("FAULTS: %q: %v", step.Text, err)
+				return about.Option("FAULTS", loadgen.Usagef("FAULTS: %q: %v", step.Text, err))
 			}
 			cleanups.add(func() { _ = s.injector.Close() })
 		}
 		if lacks := s.injector.Lacks(ctx, kind); lacks != "" {
-			return fmt.Errorf("FAULTS: %q: cannot inject %s here: it requires %s", step.Text, kind, lacks)
+			return about.Option("FAULTS", fmt.Errorf("FAULTS: %q: cannot inject %s here: it requires %s", step.Text, kind, lacks))
 		}
 	}
 	return nil
@@ -125,22 +126,22 @@ func checkSteps(steps fault.Script, rate int64, product string, sys loadgen.Syst
 		return errors.New("no node leads, so the script cannot be checked: see the servers' logs")
 	}
 	if steps.ChangesMembers() && loadgen.Foreign(nodes) != nil {
-		return loadgen.Usagef("FAULTS: raftrig never changes the members of an existing cluster: remove the add, remove and replace steps")
+		return about.Option("FAULTS", loadgen.Usagef("FAULTS: raftrig never changes the members of an existing cluster: remove the add, remove and replace steps"))
 	}
 	if cluster.Grouped(nodes) && (steps.ChangesMembers() || steps.Has(fault.Transfer) && !steps.IsDefault()) {
-		return loadgen.Usagef("FAULTS: with RAFT_GROUPS, a script cannot change the members or transfer the leadership: remove those steps")
+		return about.Option("FAULTS", loadgen.Usagef("FAULTS: with RAFT_GROUPS, a script cannot change the members or transfer the leadership: remove those steps"))
 	}
 	has := loadgen.CapabilitiesOf(sys).Membership
 	if steps.ChangesMembers() && (has.Reconfigurer == nil || len(leader.Voters) == 0) {
-		return loadgen.Usagef("FAULTS: %s cannot change its members: remove the add, remove and replace steps", product)
+		return about.Option("FAULTS", loadgen.Usagef("FAULTS: %s cannot change its members: remove the add, remove and replace steps", product))
 	}
 	if has.MaxVoters > 0 && steps.Growth() > 0 && len(nodes)+steps.Growth() > has.MaxVoters {
-		return loadgen.Usagef("FAULTS: %s supports at most %d voters, and the script requires %d: remove a node before adding one, or lower CLUSTER",
-			product, has.MaxVoters, len(nodes)+steps.Growth())
+		return about.Option("FAULTS", loadgen.Usagef("FAULTS: %s supports at most %d voters, and the script requires %d: remove a node before adding one, or lower CLUSTER",
+			product, has.MaxVoters, len(nodes)+steps.Growth()))
 	}
 	for _, step := range steps {
 		if !faultrun.Supports(sys, step.Fault.Kind) {
-			return loadgen.Usagef("FAULTS: %q: %s has no such operation: remove the step", step.Text, product)
+			return about.Option("FAULTS", loadgen.Usagef("FAULTS: %q: %s has no such operation: remove the step", step.Text, product))
 		}
 	}
 	c := fault.Cluster{Spares: roster.Spares(), NonVoters: roster.NonVoters(), Leader: leader.Node}
@@ -150,7 +151,7 @@ func checkSteps(steps fault.Script, rate int64, product string, sys loadgen.Syst
 		}
 	}
 	if err := cmp.Or(steps.Check(c), steps.CheckEffect(c, rate)); err != nil {
-		return loadgen.Usagef("FAULTS: %v", err)
+		return about.Option("FAULTS", loadgen.Usagef("FAULTS: %v", err))
 	}
 	return nil
 }

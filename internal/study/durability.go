@@ -44,7 +44,7 @@ func sharedDurability(offers []offer) (durable, why string, err error) {
 			return durable, why, nil
 		}
 	}
-	return "", "", exit.Usagef("PRODUCTS share no durability (%s): measure them separately", why)
+	return "", "", option.About(option.PRODUCTS, exit.Usagef("PRODUCTS share no durability (%s): measure them separately", why))
 }
 
 // shareDurability gives all subjects the same DURABLE, unless the user has selected one.

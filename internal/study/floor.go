@@ -29,7 +29,7 @@ func FloorOf(slo record.SLO, s *Subject) (Floor, error) {
 	}
 	reads := s.Reads()
 	if err := slo.AppliesTo(Workload(s.Options()), reads); err != nil {
-		return Floor{}, exit.Usagef("SLO: %w", err)
+		return Floor{}, option.About(option.SLO, exit.Usagef("SLO: %w", err))
 	}
 	return Floor{slo.Rates(), slo.Floor(reads)}, nil
 }
@@ -47,7 +47,7 @@ func (s *Subject) Reads() (share float64) {
 // Reachable returns a usage error if the highest rate that an option allows is too low.
 func (f Floor) Reachable(limit option.Key, highest int64) error {
 	if len(f.Bounds) > 0 && float64(highest) <= f.Rate {
-		return exit.Usagef("SLO: %s requires more than %.0f req/s, but %s ends at %d: raise it, or lower that bound", f.Bounds, f.Rate, limit, highest)
+		return option.About(option.SLO, exit.Usagef("SLO: %s requires more than %.0f req/s, but %s ends at %d: raise it, or lower that bound", f.Bounds, f.Rate, limit, highest))
 	}
 	return nil
 }

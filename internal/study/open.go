@@ -58,7 +58,7 @@ func (c *Command) Subjects(ctx context.Context, usual ...string) (all, available
 			return nil, nil, err
 		}
 		if slices.ContainsFunc(all, func(s *Subject) bool { return s.Name == p.Name }) {
-			return nil, nil, exit.Usagef("PRODUCTS has two products named %s: remove one, or change PRODUCT in its Makefile", p.Name)
+			return nil, nil, option.About(option.PRODUCTS, exit.Usagef("PRODUCTS has two products named %s: remove one, or change PRODUCT in its Makefile", p.Name))
 		}
 		s, err := c.open(p, c.knobsOf(p))
 		if err != nil {

@@ -32,7 +32,7 @@ func (x fleetExecutor) measurePaused(ctx context.Context, point *engine.Point, l
 			return err
 		}
 		if leader, err = strconv.Atoi(named); err != nil || leader < 0 || leader > len(nodes) {
-			return exit.Usagef("LEADER=%s: expected a node from 1 to %d, or 0", named, len(nodes))
+			return option.About(option.LEADER, exit.Usagef("LEADER=%s: expected a node from 1 to %d, or 0", named, len(nodes)))
 		}
 		point.Load.Leader.Set(leader)
 		if leader == 0 {

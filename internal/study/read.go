@@ -12,6 +12,7 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/results"
 	"raftrig/internal/system/exit"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
@@ -26,7 +27,7 @@ func Read[T any](c *Command, k option.Key, parse func(string) (T, error), otherw
 	}
 	value, err := parse(v.Value)
 	if err != nil {
-		c.invalid = cmp.Or(c.invalid, exit.Usagef("%s: %w", v.Var, err))
+		c.invalid = cmp.Or(c.invalid, about.Option(v.Name, exit.Usagef("%s: %w", v.Var, err)))
 		return otherwise
 	}
 	return value

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 
+	"raftrig/internal/option"
 	"raftrig/internal/option/spec"
 	"raftrig/sweep/ladder"
 )
@@ -33,10 +34,10 @@ type Slot struct {
 // Validate checks the rates and the repeats.
 func (s Schedule) Validate() error {
 	if len(s.Rates) == 0 {
-		return errors.New("RATES is missing: give a list such as RATES=10k,25k,50k")
+		return option.About(option.RATES, errors.New("RATES is missing: give a list such as RATES=10k,25k,50k"))
 	}
 	if s.Repeats < 1 || s.Repeats > MaxRuns/len(s.Rates) {
-		return fmt.Errorf("REPEATS=%d: use 1 to %d", s.Repeats, MaxRuns/len(s.Rates))
+		return option.About(option.REPEATS, fmt.Errorf("REPEATS=%d: use 1 to %d", s.Repeats, MaxRuns/len(s.Rates)))
 	}
 	return nil
 }

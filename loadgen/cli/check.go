@@ -9,6 +9,7 @@ import (
 
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/run/clienterror"
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 )
 
@@ -36,14 +37,14 @@ func (c *command) checkFlags(ctx context.Context, args []string) error {
 		return err
 	}
 	if c.knobs.Leader > len(hosts) {
-		return loadgen.Usagef("LEADER=%d: the cluster has nodes 1 to %d", c.knobs.Leader, len(hosts))
+		return about.Option("LEADER", loadgen.Usagef("LEADER=%d: the cluster has nodes 1 to %d", c.knobs.Leader, len(hosts)))
 	}
 	return cmp.Or(c.knobs.CheckScript(len(hosts)), checkTarget(*to, len(hosts)))
 }
 
 func checkTarget(to, nodes int) error {
 	if to < 1 || to > nodes {
-		return loadgen.Usagef("TO=%d: expected a node from 1 to %d", to, nodes)
+		return about.Option("TO", loadgen.Usagef("TO=%d: expected a node from 1 to %d", to, nodes))
 	}
 	return nil
 }

@@ -25,6 +25,7 @@ import (
 	"raftrig/internal/run/target"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/hosterror"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -72,7 +73,7 @@ const form = "init-cluster"
 var errInvalid = errors.New("INVALID")
 
 // errMissed ends a run that proves a miss of its SLO.
-var errMissed = errors.New("SLO missed")
+var errMissed = about.Option("SLO", errors.New("SLO missed"))
 
 // Main runs a product's client and returns its exit status: 0, 1 for a failure or a safety
 // violation, 2 for wrong usage, 3 for a run that is INVALID or does not decide its SLO, 4 for one

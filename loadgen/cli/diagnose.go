@@ -16,6 +16,7 @@ import (
 	"raftrig/internal/results/past"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/run"
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -59,7 +60,7 @@ func (c *command) diagnose(ctx context.Context, args []string) error {
 		return c.recall(ctx, query)
 	}
 	if window < time.Second {
-		return loadgen.Usagef("MEASURE=%v: expected at least 1s, because the nodes are read once per second", window)
+		return about.Option("MEASURE", loadgen.Usagef("MEASURE=%v: expected at least 1s, because the nodes are read once per second", window))
 	}
 	var given []string
 	c.flags.Visit(func(f *flag.Flag) {

@@ -11,6 +11,7 @@ import (
 
 	"raftrig/internal/cluster"
 	"raftrig/internal/option/knobs"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/listing"
 	"raftrig/loadgen"
 )
@@ -69,7 +70,7 @@ func (c *command) transfer(ctx context.Context, args []string) error {
 		return err
 	}
 	if !c.target.Roster.Has(*to) {
-		return loadgen.Usagef("TO=%d: that node is not a member: choose one of %v", *to, c.target.Roster.Members())
+		return about.Option("TO", loadgen.Usagef("TO=%d: that node is not a member: choose one of %v", *to, c.target.Roster.Members()))
 	}
 	if err := c.target.CheckNonVoters(*to); err != nil {
 		return err

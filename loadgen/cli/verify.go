@@ -18,6 +18,7 @@ import (
 	"raftrig/internal/results/proof"
 	"raftrig/internal/run"
 	"raftrig/internal/run/safety"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/plural"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -99,7 +100,7 @@ func (c *command) readRecord(path, dir string, uptime float64) (stored *record.R
 	ended := stored.Started.Add(time.Duration((stored.Knobs.WarmupS + stored.MeasuredS + stored.DrainedS) * 1e9))
 	switch {
 	case stored.Product != c.product.Name:
-		err = fmt.Errorf("%s is a record of %s: RECORD=FILE names another", path, stored.Product)
+		err = about.Option("RECORD", fmt.Errorf("%s is a record of %s: RECORD=FILE names another", path, stored.Product))
 	case stored.Rig.Misconfigured:
 		err = fmt.Errorf("cannot verify %s, whose run failed: %s", path, stored.Rig.Fault)
 	case partial && stored.AckedTotal == 0:

@@ -3,6 +3,7 @@ package follow
 import (
 	"fmt"
 
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 )
 
@@ -34,7 +35,7 @@ func (l *Link) Hosts(count int) error {
 	case count < 2 || count > loadgen.MaxGroups:
 		return fmt.Errorf("it reports %d groups: expected 2 to %d", count, loadgen.MaxGroups)
 	case c.conns > 1 || c.options.OneRequest:
-		err := loadgen.Usagef("CONNS: with RAFT_GROUPS, each lane has one connection per node: omit CONNS, or raise LANES")
+		err := about.Option("CONNS", loadgen.Usagef("CONNS: with RAFT_GROUPS, each lane has one connection per node: omit CONNS, or raise LANES"))
 		c.w.Fail(err)
 		return err
 	case c.groups == nil:

@@ -3,6 +3,7 @@ package follow
 import (
 	"fmt"
 
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 )
 
@@ -12,7 +13,7 @@ func (c *Client) setReaders() error {
 		return nil
 	}
 	if !c.options.FollowerReads || c.options.OneRequest {
-		return loadgen.Usagef("READ_FROM=%v: this client reads only from the leader: omit READ_FROM, or run a library with FRONTEND=common", c.w.ReadFrom)
+		return about.Option("READ_FROM", loadgen.Usagef("READ_FROM=%v: this client reads only from the leader: omit READ_FROM, or run a library with FRONTEND=common", c.w.ReadFrom))
 	}
 	for _, id := range c.w.Readers.Nodes() {
 		if id < 1 || id > len(c.nodes) {

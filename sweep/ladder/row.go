@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/textfile"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
@@ -248,7 +249,7 @@ func ParseRates(s string) ([]int64, error) {
 			return nil, fmt.Errorf("rate %q: %w", word, err)
 		}
 		if slices.Contains(rates, r) {
-			return nil, fmt.Errorf("rate %s appears twice: REPEATS runs each rate several times", FormatRate(r))
+			return nil, about.Option("REPEATS", fmt.Errorf("rate %s appears twice: REPEATS runs each rate several times", FormatRate(r)))
 		}
 		rates = append(rates, r)
 	}

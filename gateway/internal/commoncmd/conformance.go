@@ -18,6 +18,7 @@ import (
 	"raftrig/internal/emulation/emulator"
 	"raftrig/internal/render"
 	"raftrig/internal/system/capability"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/typed"
 	"raftrig/internal/text/typed/typedflag"
 	"raftrig/loadgen"
@@ -52,7 +53,7 @@ func conformance(args []string, stdout, stderr io.Writer) error {
 	}
 	for _, name := range typed.List(*only) {
 		if !slices.Contains(conform.Names(), name) {
-			return loadgen.Usagef("RULES: unknown rule %q: use some of %s", name, strings.Join(conform.Names(), ", "))
+			return about.Option("RULES", loadgen.Usagef("RULES: unknown rule %q: use some of %s", name, strings.Join(conform.Names(), ", ")))
 		}
 		o.Only = append(o.Only, name)
 	}
@@ -74,7 +75,7 @@ func conformance(args []string, stdout, stderr io.Writer) error {
 	}
 	err = conform.Run(ctx, addrs, o, record.Printable(text))
 	if err == nil && !slices.ContainsFunc(rules, func(x conform.Outcome) bool { return x.Result != "n/a" }) {
-		err = loadgen.Usagef("RULES=%s: no selected rule applies to this cluster, so nothing was checked: provide what it requires, or select another", *only)
+		err = about.Option("RULES", loadgen.Usagef("RULES=%s: no selected rule applies to this cluster, so nothing was checked: provide what it requires, or select another", *only))
 	}
 	if !*asJSON && *o.Version != "" {
 		fmt.Fprintln(record.Printable(stdout), "server:", *o.Version)

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"raftrig/internal/analysis/zone"
+	"raftrig/internal/text/about"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -32,13 +33,13 @@ type Edge struct {
 func (s Edge) Validate() error {
 	switch {
 	case s.Start < 1 || s.Start > s.Max:
-		return fmt.Errorf("START=%d: expected a rate from 1 to %d", s.Start, s.Max)
+		return about.Option("START", fmt.Errorf("START=%d: expected a rate from 1 to %d", s.Start, s.Max))
 	case !(s.Resolution >= 0.005 && s.Resolution <= 1):
-		return fmt.Errorf("RESOLUTION=%v: expected 0.005 to 1, a share of the rate", s.Resolution)
+		return about.Option("RESOLUTION", fmt.Errorf("RESOLUTION=%v: expected 0.005 to 1, a share of the rate", s.Resolution))
 	case s.Repeats < 1 || s.Repeats > 100:
-		return fmt.Errorf("REPEATS=%d: expected 1 to 100", s.Repeats)
+		return about.Option("REPEATS", fmt.Errorf("REPEATS=%d: expected 1 to 100", s.Repeats))
 	case s.Runs < 1 || s.Runs > 1000:
-		return fmt.Errorf("RUNS=%d: expected 1 to 1000", s.Runs)
+		return about.Option("RUNS", fmt.Errorf("RUNS=%d: expected 1 to 1000", s.Runs))
 	}
 	return nil
 }

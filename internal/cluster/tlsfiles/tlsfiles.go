@@ -9,6 +9,7 @@ import (
 	"flag"
 	"fmt"
 
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/textfile"
 	"raftrig/loadgen"
 )
@@ -40,10 +41,10 @@ func (f Files) Config(required bool) (*tls.Config, error) {
 	if f.CA != "" {
 		text, err := textfile.ReadAny(f.CA, maxBytes)
 		if err != nil {
-			return nil, fmt.Errorf("CACERT: %w", err)
+			return nil, about.Option("CACERT", fmt.Errorf("CACERT: %w", err))
 		}
 		if c.RootCAs = x509.NewCertPool(); !c.RootCAs.AppendCertsFromPEM(text) {
-			return nil, loadgen.Usagef("CACERT=%s: the file holds no PEM certificate", f.CA)
+			return nil, about.Option("CACERT", loadgen.Usagef("CACERT=%s: the file holds no PEM certificate", f.CA))
 		}
 	}
 	if f.Cert != "" || f.Key != "" {
@@ -51,7 +52,7 @@ func (f Files) Config(required bool) (*tls.Config, error) {
 		key, keyErr := textfile.ReadAny(f.Key, maxBytes)
 		pair, err := tls.X509KeyPair(cert, key)
 		if err = cmp.Or(certErr, keyErr, err); err != nil {
-			return nil, fmt.Errorf("CERT and KEY: %w", err)
+			return nil, about.Option("CERT", fmt.Errorf("CERT and KEY: %w", err))
 		}
 		c.Certificates = []tls.Certificate{pair}
 	}

@@ -26,7 +26,7 @@ func (d demo) calm(ctx context.Context) error {
 	}
 	runs, err := strconv.Atoi(cmp.Or(d.options.Text(option.RUNS), strconv.Itoa(usual)))
 	if err != nil || runs < 1 || runs > 9999 {
-		return exit.Usagef("RUNS=%s: expected a number from 1 to 9999", d.options.Text(option.RUNS))
+		return option.About(option.RUNS, exit.Usagef("RUNS=%s: expected a number from 1 to 9999", d.options.Text(option.RUNS)))
 	}
 	d.out.Last = false
 	valid, files, version := 0, []string(nil), ""

@@ -60,7 +60,7 @@ func (r conditionResolver) checkZones(goals []goal, c *record.Conditions) error 
 		zones = c.NodeZones
 	}
 	if _, err := r.workspace.Script(r.options).InZones(zones); err != nil {
-		return exit.Usagef("FAULTS: %v", err)
+		return option.About(option.FAULTS, exit.Usagef("FAULTS: %v", err))
 	}
 	return nil
 }

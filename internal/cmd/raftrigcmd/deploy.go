@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftrig/internal/cmd/deploycmd"
+	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
 	"raftrig/rig"
 )
@@ -21,7 +22,7 @@ func (f fleetCommands) deploy(ctx context.Context, command string) error {
 		case "destroy":
 			return f.netnsDown(ctx)
 		}
-		return exit.Usagef("TOPOLOGY=netns has no %s: use env, or TOPOLOGY=multi_az for EC2", command)
+		return option.About(option.TOPOLOGY, exit.Usagef("TOPOLOGY=netns has no %s: use env, or TOPOLOGY=multi_az for EC2", command))
 	}
 	if err := f.workspace.Build(ctx, f.out.Streams, "fleet"); err != nil {
 		return err

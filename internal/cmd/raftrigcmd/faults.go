@@ -67,7 +67,7 @@ func (c faultCampaign) openSeries() (*study.Series, error) {
 // measure measures each product, also after one has failed, and prints them side by side.
 func (c faultCampaign) measure(ctx context.Context, series *study.Series) error {
 	if c.options.On(option.QUICK) && c.options.Has(option.FIGURES) {
-		return exit.Usagef("FIGURES: a quick run has too few samples to publish: remove FIGURES or QUICK")
+		return option.About(option.FIGURES, exit.Usagef("FIGURES: a quick run has too few samples to publish: remove FIGURES or QUICK"))
 	}
 	products, err := c.products.configured(ctx, c.options, option.FIGURES)
 	if err != nil {
@@ -145,7 +145,7 @@ func (c faultCampaign) writeCosts(files []string, brief bool) error {
 // search runs faults with FAULTS=random on each product, also after one has failed.
 func (c faultCampaign) search(ctx context.Context, streams rig.Streams) error {
 	if c.options.Has(option.FIGURES) {
-		return exit.Usagef("FIGURES: a search has no figures to publish: remove it")
+		return option.About(option.FIGURES, exit.Usagef("FIGURES: a search has no figures to publish: remove it"))
 	}
 	products, err := c.products.configured(ctx, c.options)
 	if err != nil {

@@ -33,7 +33,7 @@ func (c precheck) hosts(goals []goal) error {
 	}
 	if c.options.Has(option.ENDPOINTS) {
 		if kind.netnsExists && slices.ContainsFunc(endpoint.Hosts(c.options.Text(option.ENDPOINTS)), isLoopback) {
-			return exit.Usagef("ENDPOINTS: .env describes a netns fleet, whose client cannot reach this host's loopback addresses: run raftrig destroy first, or use another folder")
+			return option.About(option.ENDPOINTS, exit.Usagef("ENDPOINTS: .env describes a netns fleet, whose client cannot reach this host's loopback addresses: run raftrig destroy first, or use another folder"))
 		}
 		return nil
 	}

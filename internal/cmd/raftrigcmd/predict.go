@@ -91,12 +91,12 @@ func (p predictor) readConditions(q *predict.Question) error {
 	}
 	for _, zone := range c.ZoneNames() {
 		if 2*len(results.Where(c.NodeZones, func(z string) bool { return z == zone })) > nodes {
-			return exit.Usagef("%s: zone %s holds a majority, so latency depends on the leader's zone: measure it with compare", given.Get(option.ZONES), zone)
+			return option.About(option.ZONES, exit.Usagef("%s: zone %s holds a majority, so latency depends on the leader's zone: measure it with compare", given.Get(option.ZONES), zone))
 		}
 	}
 	for _, k := range []option.Key{option.RTT, option.SYNC_LATENCY} {
 		if len(typed.Values(given.Text(k))) > 1 {
-			return exit.Usagef("%s: predict takes one value: give that of the leader's nearest quorum", given.Get(k))
+			return option.About(k, exit.Usagef("%s: predict takes one value: give that of the leader's nearest quorum", given.Get(k)))
 		}
 	}
 	q.RTTMS, q.SyncMS, q.Zones, q.ClientAt = slices.Max(append(c.RTTUS, 0))/1e3, float64(c.Sync(1))/1e6, c.NodeZones, c.ClientAt
@@ -112,7 +112,7 @@ func (p predictor) readConditions(q *predict.Question) error {
 func (p predictor) fleetConditions(q *predict.Question, keepSync bool) error {
 	c := p.lastCluster()
 	if text := p.options.Text(option.NODE_RTT); text != "" && json.Unmarshal([]byte(text), &c.RTT) != nil {
-		return exit.Usagef("NODE_RTT: not what node-rtt wrote: run raftrig node-rtt again")
+		return option.About(option.NODE_RTT, exit.Usagef("NODE_RTT: not what node-rtt wrote: run raftrig node-rtt again"))
 	}
 	nodes, _ := strconv.Atoi(p.options.OrDefault(option.CLUSTER))
 	trips := []float64{0}
@@ -161,13 +161,13 @@ func (p predictor) lastCluster() (c record.Cluster) {
 func (p predictor) readLoad(q *predict.Question) error {
 	if threads := p.options.Text(option.THREADS); threads != "" {
 		if threads != "1" || p.options.From(option.CommandLine).Has(option.RATE) {
-			return exit.Usagef("THREADS=%s: predict takes either THREADS=1, for one closed-loop client, or RATE", threads)
+			return option.About(option.THREADS, exit.Usagef("THREADS=%s: predict takes either THREADS=1, for one closed-loop client, or RATE", threads))
 		}
 		return nil
 	}
 	rate, err := typed.Rate(p.options.OrDefault(option.RATE))
 	if err != nil {
-		return exit.Usagef("RATE=%s: %v", p.options.Text(option.RATE), err)
+		return option.About(option.RATE, exit.Usagef("RATE=%s: %v", p.options.Text(option.RATE), err))
 	}
 	q.Rate = float64(rate)
 	return nil
@@ -184,9 +184,9 @@ func (p predictor) refit(records string) ([]*predict.Fit, error) {
 	}
 	runs, err := predict.Read(paths...)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, exit.Usagef("RECORDS: %v: give records, folders or *.tar.gz archives", err)
+		return nil, option.About(option.RECORDS, exit.Usagef("RECORDS: %v: give records, folders or *.tar.gz archives", err))
 	} else if err != nil {
-		return nil, fmt.Errorf("RECORDS: %w", err)
+		return nil, option.About(option.RECORDS, fmt.Errorf("RECORDS: %w", err))
 	}
 	if n := len(runs.Unreadable); n > 0 {
 		p.out.say("warning: files that are not records are ignored: %d, such as: %v", n, runs.Unreadable[0])

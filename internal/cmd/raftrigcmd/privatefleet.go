@@ -129,7 +129,7 @@ func (f privateFleet) buildSides(ctx context.Context, p *rig.Product, streams ri
 		variant, err := f.products.open(p.Folder, append(passedOn(f.options), "OF="+of, "AS="+side.String())...)
 		if err == nil {
 			if _, err = variant.Side(ctx, of); err != nil {
-				return fmt.Errorf("%s=%s: %w", side, of, err)
+				return option.About(side, fmt.Errorf("%s=%s: %w", side, of, err))
 			}
 			err = variant.Do(ctx, streams, option.VariantTarget(p.Name, of))
 		}

@@ -47,7 +47,7 @@ func (o productOpener) selected(ctx context.Context, options option.Set, with ..
 			return nil, err
 		}
 		if slices.ContainsFunc(all, func(q *rig.Product) bool { return q.Name == p.Name }) {
-			return nil, exit.Usagef("PRODUCTS has two products named %s: remove one, or change PRODUCT in its Makefile", p.Name)
+			return nil, option.About(option.PRODUCTS, exit.Usagef("PRODUCTS has two products named %s: remove one, or change PRODUCT in its Makefile", p.Name))
 		}
 		all = append(all, p)
 	}

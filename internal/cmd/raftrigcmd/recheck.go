@@ -94,7 +94,7 @@ func (r rechecker) filter(ctx context.Context) (recheck.Filter, error) {
 	filter := recheck.Filter{Kinds: typed.List(r.options.Text(option.ONLY))}
 	for _, kind := range filter.Kinds {
 		if !slices.Contains(recheck.Kinds, kind) && (kind != recheck.OnlyHost || len(filter.Kinds) > 1) {
-			return filter, exit.Usagef("ONLY=%s: recheck has the parts %s, or host alone", r.options.Text(option.ONLY), strings.Join(recheck.Kinds, ", "))
+			return filter, option.About(option.ONLY, exit.Usagef("ONLY=%s: recheck has the parts %s, or host alone", r.options.Text(option.ONLY), strings.Join(recheck.Kinds, ", ")))
 		}
 	}
 	filter.Presets = conditions.PresetNames()

@@ -12,6 +12,7 @@ import (
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/host/netem"
 	"raftrig/internal/system/exit"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/envfile"
 )
 
@@ -153,7 +154,7 @@ func (t Target) NetnsDown(ctx context.Context, req NetnsRequest) error {
 // Partition disconnects the selected hosts from the network of the namespaces.
 func (t Target) Partition(ctx context.Context) error {
 	if t.Nodes == "" {
-		return Usagef("NODE is missing: partition requires it, as in NODE=2")
+		return about.Option("NODE", Usagef("NODE is missing: partition requires it, as in NODE=2"))
 	}
 	return t.link(ctx, false)
 }

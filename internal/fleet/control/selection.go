@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftrig/internal/system/exit"
+	"raftrig/internal/text/about"
 )
 
 // Selection picks hosts in the syntax of the option NODES, such as "1,3" or "2,client". The
@@ -48,7 +49,7 @@ func (s Selection) ids(nodes int, withClients bool) ([]int, error) {
 	for part := range strings.SplitSeq(string(s), ",") {
 		id, ok := known[Selection(part)]
 		if !ok || slices.Contains(ids, id) {
-			return nil, Usagef("NODES=%s: expected %s with commas, each once", s, expected)
+			return nil, about.Option("NODES", Usagef("NODES=%s: expected %s with commas, each once", s, expected))
 		}
 		ids = append(ids, id)
 	}

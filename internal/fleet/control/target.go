@@ -15,6 +15,7 @@ import (
 	"raftrig/internal/host/proc"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/osfile"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/hint"
 )
 
@@ -102,7 +103,7 @@ func (t Target) sizes() (sizes, error) {
 		}
 		n, err := option.parse(text)
 		if err != nil {
-			return s, exit.Usagef("%s=%s: %w", option.name, text, err)
+			return s, about.Option(option.name, exit.Usagef("%s=%s: %w", option.name, text, err))
 		}
 		*option.value = n
 	}

@@ -11,6 +11,7 @@ import (
 
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/system/exit"
+	"raftrig/internal/text/about"
 )
 
 // interactive reports whether a person sees a question and can answer it.
@@ -81,7 +82,7 @@ func (r *Rig) requireCIDR(ctx context.Context) (err error) {
 		}
 		fmt.Fprintf(r.Stderr, "deploy: %v\n", err)
 	}
-	return exit.Usagef("SSH_CIDR is not set: give your own address (SSH_CIDR=ADDRESS/32); %s", findAddress)
+	return about.Option("SSH_CIDR", exit.Usagef("SSH_CIDR is not set: give your own address (SSH_CIDR=ADDRESS/32); %s", findAddress))
 }
 
 // parseCIDR also accepts a single address. variables.tf enforces the same limit.
@@ -92,9 +93,9 @@ func parseCIDR(text string) (string, error) {
 	}
 	switch {
 	case err != nil || !p.Addr().Is4():
-		return "", exit.Usagef("SSH_CIDR=%.60q: expected your public IPv4 address or range, such as 203.0.113.7/32", text)
+		return "", about.Option("SSH_CIDR", exit.Usagef("SSH_CIDR=%.60q: expected your public IPv4 address or range, such as 203.0.113.7/32", text))
 	case p.Bits() < 16:
-		return "", exit.Usagef("SSH_CIDR=%s is wider than /16: give your own address, such as 203.0.113.7/32", text)
+		return "", about.Option("SSH_CIDR", exit.Usagef("SSH_CIDR=%s is wider than /16: give your own address, such as 203.0.113.7/32", text))
 	}
 	return p.Masked().String(), nil
 }

@@ -18,6 +18,7 @@ import (
 	"raftrig/internal/render"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/osfile"
+	"raftrig/internal/text/about"
 )
 
 // Rig is a fleet on EC2 and the verbs over it.
@@ -64,7 +65,7 @@ func (r *Rig) begin(create bool) (*hosts, error) {
 		r.Spares = h.spares
 	}
 	if r.Spares < 0 || r.Nodes+r.Spares > inventory.MaxNodes {
-		return nil, exit.Usagef("CLUSTER=%d with SPARES=%d: a fleet has at most %d nodes, including its spares", r.Nodes, r.Spares, inventory.MaxNodes)
+		return nil, about.Option("CLUSTER", exit.Usagef("CLUSTER=%d with SPARES=%d: a fleet has at most %d nodes, including its spares", r.Nodes, r.Spares, inventory.MaxNodes))
 	}
 	if names := hostNames(r.Nodes+r.Spares, r.Clients); r.Replace != "" && !slices.Contains(names, r.Replace) {
 		return nil, exit.Usagef("REPLACE=%s: expected %s", r.Replace, strings.Join(names, ", "))
@@ -163,7 +164,7 @@ func (r *Rig) Deploy(ctx context.Context) error {
 		return err
 	}
 	if r.Wait == 0 && r.TTLSet {
-		return exit.Usagef("TTL=%s with WAIT=0: the TTL can only be set on running hosts: run raftrig extend TTL=%s when they are up", r.TTL, r.TTL)
+		return about.Option("TTL", exit.Usagef("TTL=%s with WAIT=0: the TTL can only be set on running hosts: run raftrig extend TTL=%s when they are up", r.TTL, r.TTL))
 	}
 	key, public, err := r.login(h)
 	if err != nil {
@@ -238,7 +239,7 @@ func (r *Rig) known() (h *hosts, key string, err error) {
 	}
 	key, public, err := r.login(h)
 	if err == nil && public != h.key {
-		err = exit.Usagef("SSH_KEY=%s: not the hosts' key: give the one that deploy used", r.Key)
+		err = about.Option("SSH_KEY", exit.Usagef("SSH_KEY=%s: not the hosts' key: give the one that deploy used", r.Key))
 	}
 	return h, key, err
 }

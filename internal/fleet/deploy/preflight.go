@@ -20,6 +20,7 @@ import (
 
 	"raftrig/internal/fleet/ssh"
 	"raftrig/internal/system/exit"
+	"raftrig/internal/text/about"
 )
 
 // crossZoneCost is the part of the bill that the hourly price leaves out.
@@ -142,7 +143,7 @@ func (r *Rig) checkProducts(ctx context.Context, hosts ssh.Platform) (obstacles 
 // checkLogin returns the likely reasons for which ssh would fail once the hosts run.
 func (r *Rig) checkLogin(ctx context.Context, key string) (warnings []error) {
 	if p, err := netip.ParsePrefix(r.CIDR); err == nil && (p.Addr().IsPrivate() || !p.Addr().IsGlobalUnicast()) {
-		warnings = append(warnings, fmt.Errorf("SSH_CIDR=%s is not a public address: give the one that AWS sees (%s)", r.CIDR, findAddress))
+		warnings = append(warnings, about.Option("SSH_CIDR", fmt.Errorf("SSH_CIDR=%s is not a public address: give the one that AWS sees (%s)", r.CIDR, findAddress)))
 	}
 	public, _ := publicHalf(key) // login has read it
 	derived, err := exec.CommandContext(ctx, "ssh-keygen", "-y", "-P", "", "-f", key).CombinedOutput()

@@ -15,6 +15,7 @@ import (
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/osfile"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/envfile"
 )
 
@@ -94,19 +95,19 @@ func (s *Settings) check(create bool) error {
 	}
 	s.Dir = dir
 	if s.Topology != "" && s.Topology != MultiAZ && s.Topology != SingleAZ {
-		return exit.Usagef("TOPOLOGY=%s: expected %s or %s", s.Topology, MultiAZ, SingleAZ)
+		return about.Option("TOPOLOGY", exit.Usagef("TOPOLOGY=%s: expected %s or %s", s.Topology, MultiAZ, SingleAZ))
 	}
 	if s.Wait < 0 {
-		return exit.Usagef("WAIT=%s: expected a duration, or 0 not to wait", s.Wait)
+		return about.Option("WAIT", exit.Usagef("WAIT=%s: expected a duration, or 0 not to wait", s.Wait))
 	}
 	if s.Nodes != 0 && (s.Nodes < 3 || s.Nodes > inventory.MaxNodes || s.Nodes%2 == 0) {
-		return exit.Usagef("CLUSTER=%d: expected 3, 5 or 7 nodes", s.Nodes)
+		return about.Option("CLUSTER", exit.Usagef("CLUSTER=%d: expected 3, 5 or 7 nodes", s.Nodes))
 	}
 	if s.Clients < 0 || s.Clients > inventory.MaxClients {
-		return exit.Usagef("CLIENTS=%d: expected 1 to %d", s.Clients, inventory.MaxClients)
+		return about.Option("CLIENTS", exit.Usagef("CLIENTS=%d: expected 1 to %d", s.Clients, inventory.MaxClients))
 	}
 	if s.TTL < 0 || s.TTL > 0 && s.TTL < time.Second || s.TTL > maxTTL {
-		return exit.Usagef("TTL=%s: expected a duration such as 8h, up to a year, or 0 for never", s.TTL)
+		return about.Option("TTL", exit.Usagef("TTL=%s: expected a duration such as 8h, up to a year, or 0 for never", s.TTL))
 	}
 	if err := s.unpack(create); err != nil {
 		return err
@@ -145,17 +146,17 @@ func (s *Settings) keyPair(known string) (file, public string, err error) {
 	if known != "" {
 		return "", "", exit.Usagef("the hosts' key is not in ~/.ssh: set SSH_KEY=FILE")
 	}
-	return "", "", exit.Usagef("no ssh key in ~/.ssh: SSH_KEY=FILE names one, ssh-keygen -t ed25519 makes one")
+	return "", "", about.Option("SSH_KEY", exit.Usagef("no ssh key in ~/.ssh: SSH_KEY=FILE names one, ssh-keygen -t ed25519 makes one"))
 }
 
 // publicHalf gives kind and key, without the comment.
 func publicHalf(file string) (string, error) {
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
-		return "", exit.Usagef("SSH_KEY=%s: no such file: ssh-keygen -t ed25519 -f %s makes it", file, file)
+		return "", about.Option("SSH_KEY", exit.Usagef("SSH_KEY=%s: no such file: ssh-keygen -t ed25519 -f %s makes it", file, file))
 	}
 	text, err := os.ReadFile(file + ".pub")
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", exit.Usagef("SSH_KEY=%s: its public key %s.pub is missing: ssh-keygen -y -f %s >%s.pub", file, file, file, file)
+		return "", about.Option("SSH_KEY", exit.Usagef("SSH_KEY=%s: its public key %s.pub is missing: ssh-keygen -y -f %s >%s.pub", file, file, file, file))
 	}
 	if err != nil {
 		return "", err
@@ -165,7 +166,7 @@ func publicHalf(file string) (string, error) {
 		return "", exit.Usagef("%s.pub: no public key: ssh-keygen -y -f %s >%s.pub", file, file, file)
 	}
 	if words[0] != "ssh-ed25519" && words[0] != "ssh-rsa" {
-		return "", exit.Usagef("SSH_KEY=%s: EC2 accepts only ED25519 and RSA keys, not %.40q: ssh-keygen -t ed25519 makes one", file, words[0])
+		return "", about.Option("SSH_KEY", exit.Usagef("SSH_KEY=%s: EC2 accepts only ED25519 and RSA keys, not %.40q: ssh-keygen -t ed25519 makes one", file, words[0]))
 	}
 	return words[0] + " " + words[1], nil
 }

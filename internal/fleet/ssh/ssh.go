@@ -25,6 +25,7 @@ import (
 	"raftrig/internal/host/proc"
 	"raftrig/internal/host/wire"
 	"raftrig/internal/system/osfile"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/hint"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/shell"
@@ -65,7 +66,7 @@ func New(env proc.Environment, inv inventory.Inventory, root, dir string) (*Tran
 		return nil, fmt.Errorf("root: %w", err)
 	}
 	if r.ssh, err = env.LookPath("ssh"); err != nil {
-		return nil, errors.New("TRANSPORT=ssh: ssh is not on the PATH: install openssh-client")
+		return nil, about.Option("TRANSPORT", errors.New("TRANSPORT=ssh: ssh is not on the PATH: install openssh-client"))
 	}
 	if r.key, err = checkKey(env, inv.SSHKey); err != nil {
 		return nil, err
@@ -114,7 +115,7 @@ func checkKey(env proc.Environment, name string) (string, error) {
 		}
 	}
 	if wrong != "" {
-		return "", fmt.Errorf("SSH_KEY=%s: %s", name, wrong)
+		return "", about.Option("SSH_KEY", fmt.Errorf("SSH_KEY=%s: %s", name, wrong))
 	}
 	return file, nil
 }
@@ -244,8 +245,8 @@ func (r *Transport) explain(exit int, complaint string) error {
 	case strings.Contains(complaint, "Host key verification failed"):
 		return fmt.Errorf("its host key was not accepted: %s", last)
 	case strings.Contains(complaint, "Permission denied (") && encrypted(r.key):
-		return fmt.Errorf("it refused the login: SSH_KEY=%s is encrypted, and raftrig cannot ask for a passphrase: run ssh-add %s; if the ssh agent has the key, check SSH_USER=%s",
-			r.inv.SSHKey, shell.Arg(r.key), r.inv.SSHUser)
+		return about.Option("SSH_KEY", fmt.Errorf("it refused the login: SSH_KEY=%s is encrypted, and raftrig cannot ask for a passphrase: run ssh-add %s; if the ssh agent has the key, check SSH_USER=%s",
+			r.inv.SSHKey, shell.Arg(r.key), r.inv.SSHUser))
 	case strings.Contains(complaint, "Permission denied ("):
 		key := cmp.Or(r.inv.SSHKey, "(not set; a default key with a passphrase requires ssh-add)")
 		return fmt.Errorf("it refused the login: check SSH_USER=%s and SSH_KEY=%s (%s)", r.inv.SSHUser, key, last)

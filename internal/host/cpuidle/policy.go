@@ -1,6 +1,10 @@
 package cpuidle
 
-import "fmt"
+import (
+	"fmt"
+
+	"raftrig/internal/text/about"
+)
 
 // Idle policies of this host's CPUs.
 const (
@@ -17,7 +21,7 @@ func Set(want string, virtual bool) (policy string, release func(), err error) {
 			return Polling, release, nil
 		}
 		if want == Polling {
-			return "", nil, fmt.Errorf("IDLE=poll: %w", err)
+			return "", nil, about.Option("IDLE", fmt.Errorf("IDLE=poll: %w", err))
 		}
 	}
 	return Kernel, func() {}, nil

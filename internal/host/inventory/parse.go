@@ -203,7 +203,7 @@ func fromEntries(path string, entries []envfile.Entry, getenv func(string) strin
 	seen := make(map[string]int)
 	for _, n := range inv.all {
 		if n.Addr == "" {
-			return Inventory{}, fmt.Errorf("%s: NODE%d is not set: name the nodes NODE1, NODE2 and so on", path, n.ID)
+			return Inventory{}, about.Option("NODE", fmt.Errorf("%s: NODE%d is not set: name the nodes NODE1, NODE2 and so on", path, n.ID))
 		}
 		for _, a := range []string{n.Addr, n.Private} {
 			if other, ok := seen[a]; ok && other != n.ID {
@@ -221,7 +221,7 @@ func fromEntries(path string, entries []envfile.Entry, getenv func(string) strin
 		}
 	}
 	if inv.Client.Addr == "" {
-		return Inventory{}, fmt.Errorf("%s: CLIENT is not set: name the client's host", path)
+		return Inventory{}, about.Option("CLIENT", fmt.Errorf("%s: CLIENT is not set: name the client's host", path))
 	}
 	if clients > 0 {
 		if inv, err = inv.WithClients(clients); err != nil {

@@ -15,6 +15,7 @@ import (
 	"raftrig/internal/host/files"
 	"raftrig/internal/system/osfile"
 	"raftrig/internal/system/owned"
+	"raftrig/internal/text/about"
 )
 
 // ParseSize reads how many nodes a cluster is to have. An even number would
@@ -61,7 +62,7 @@ func (inv Inventory) WithClients(n int) (Inventory, error) {
 // spares as before.
 func (inv Inventory) Sized(n int) (Inventory, error) {
 	if _, err := ParseSize(strconv.Itoa(n)); err != nil {
-		return inv, fmt.Errorf("a cluster of %d nodes: %w: CLUSTER=%d uses the first of them", n, err, max(1, n-1))
+		return inv, about.Option("CLUSTER", fmt.Errorf("a cluster of %d nodes: %w: CLUSTER=%d uses the first of them", n, err, max(1, n-1)))
 	}
 	if n > len(inv.all) {
 		return inv, fmt.Errorf("a cluster of %d nodes: the inventory names %d: add NODE%d=HOST, or use fewer (CLUSTER)", n, len(inv.all), len(inv.all)+1)

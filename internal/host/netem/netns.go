@@ -24,6 +24,7 @@ import (
 	"raftrig/internal/host/supervisor"
 	"raftrig/internal/host/wire"
 	"raftrig/internal/system/osfile"
+	"raftrig/internal/text/about"
 	"raftrig/record"
 )
 
@@ -129,7 +130,7 @@ func (n *Netns) check() error {
 	case n.RTT != 0 && (n.RTT < minRTT || n.RTT > maxRTT):
 		return fmt.Errorf("netns: RTT=%s: expected %s to %s", DurationText(n.RTT), DurationText(minRTT), DurationText(maxRTT))
 	case os.Geteuid() != 0:
-		return errors.New("TOPOLOGY=netns requires root: run it as root, or use TOPOLOGY=local")
+		return about.Option("TOPOLOGY", errors.New("TOPOLOGY=netns requires root: run it as root, or use TOPOLOGY=local"))
 	}
 	return nil
 }

@@ -9,6 +9,8 @@ import (
 	"runtime"
 
 	"golang.org/x/sys/unix"
+
+	"raftrig/internal/text/about"
 )
 
 // NetnsDir is where named network namespaces are mounted, by ip-netns(8).
@@ -28,7 +30,7 @@ func EnterNetns(netns string) error {
 	}
 	defer f.Close()
 	if err := unix.Setns(int(f.Fd()), unix.CLONE_NEWNET); err != nil {
-		return fmt.Errorf("enter network namespace %s: %w: TOPOLOGY=netns requires root", netns, err)
+		return about.Option("TOPOLOGY", fmt.Errorf("enter network namespace %s: %w: TOPOLOGY=netns requires root", netns, err))
 	}
 	return nil
 }

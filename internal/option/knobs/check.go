@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftrig/internal/fault"
+	"raftrig/internal/text/about"
 	"raftrig/internal/workload"
 	"raftrig/loadgen"
 )
@@ -31,7 +32,7 @@ func Check(args []string) error {
 		return err
 	}
 	if script != "" && k.Mode != loadgen.Open {
-		return loadgen.Usagef("FAULTS requires an open loop: use MODE=open RATE=500")
+		return about.Option("FAULTS", loadgen.Usagef("FAULTS requires an open loop: use MODE=open RATE=500"))
 	}
 	return k.CheckScript(fault.AnyNode)
 }
@@ -51,10 +52,10 @@ func (k *Knobs) CheckScript(nodes int) error {
 		err = steps.CheckEffect(c, k.Rate)
 	}
 	if err != nil {
-		return loadgen.Usagef("FAULTS: %v", err)
+		return about.Option("FAULTS", loadgen.Usagef("FAULTS: %v", err))
 	}
 	if steps.OnlyWaits() && !k.Untimed { // it would excuse a measurement's errors
-		return loadgen.Usagef("FAULTS: the script has no fault: add one, or use UNTIMED=1 to check the load alone")
+		return about.Option("FAULTS", loadgen.Usagef("FAULTS: the script has no fault: add one, or use UNTIMED=1 to check the load alone"))
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package knobs
 import (
 	"cmp"
 
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 )
 
@@ -17,7 +18,7 @@ func (k *Knobs) AdoptGroups(groups int) error {
 			k.MaxInflight = min(2*k.MaxInflight, max(k.MaxInflight, cmp.Or(k.product.MaxInflight, loadgen.MaxSlots)))
 		}
 		if k.Leader > 1 {
-			return loadgen.Usagef("LEADER=%d: with RAFT_GROUPS, the leaders are spread over all nodes: omit LEADER", k.Leader)
+			return about.Option("LEADER", loadgen.Usagef("LEADER=%d: with RAFT_GROUPS, the leaders are spread over all nodes: omit LEADER", k.Leader))
 		}
 	}
 	k.Groups, k.ActiveGroups = groups, k.wantActive
@@ -27,7 +28,7 @@ func (k *Knobs) AdoptGroups(groups int) error {
 // resolveGroups checks what is known before the nodes have reported their groups.
 func (k *Knobs) resolveGroups(set map[string]bool) error {
 	if set["active-groups"] && k.wantActive < 1 {
-		return loadgen.Usagef("ACTIVE_GROUPS=%d: expected 1 or more", k.wantActive)
+		return about.Option("ACTIVE_GROUPS", loadgen.Usagef("ACTIVE_GROUPS=%d: expected 1 or more", k.wantActive))
 	}
 	if k.WantGroups == 0 {
 		return nil

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/typed"
 	"raftrig/internal/text/typed/typedflag"
 	"raftrig/loadgen"
@@ -136,7 +137,7 @@ func (k *Knobs) assign(name, value string) error {
 		return loadgen.Usagef("%s: there is no such variable: %s", name, hint)
 	}
 	if err := typedflag.Set(k.flags, Flag(name), name, value); err != nil {
-		return loadgen.Usagef("%s=%s: %v", name, value, err)
+		return about.Option(name, loadgen.Usagef("%s=%s: %v", name, value, err))
 	}
 	return nil
 }

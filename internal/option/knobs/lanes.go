@@ -3,6 +3,7 @@ package knobs
 import (
 	"strings"
 
+	"raftrig/internal/text/about"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -35,7 +36,7 @@ func (k *Knobs) ShareAmong(clients int) error {
 		return nil
 	}
 	if k.Lanes > loadgen.MaxLanes/clients {
-		return loadgen.Usagef("LANES=%d: %d clients have %d at most each", k.Lanes, clients, loadgen.MaxLanes/clients)
+		return about.Option("LANES", loadgen.Usagef("LANES=%d: %d clients have %d at most each", k.Lanes, clients, loadgen.MaxLanes/clients))
 	}
 	k.Clients, k.Lanes = clients, k.Lanes*clients
 	return nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftrig/internal/fault"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/typed"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -55,7 +56,7 @@ func (k *Knobs) resolveSpikes() (injects bool, err error) {
 		return false, nil
 	}
 	if k.Change != nil {
-		return false, loadgen.Usagef("RATE=%s: a ramp cannot be combined with FAULTS; use a constant rate", Offered(k.Config).RateText())
+		return false, about.Option("RATE", loadgen.Usagef("RATE=%s: a ramp cannot be combined with FAULTS; use a constant rate", Offered(k.Config).RateText()))
 	}
 	steps, err := fault.Read(k.Faults, math.MaxInt)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"raftrig/internal/host/cpuidle"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/typed"
 	"raftrig/loadgen"
@@ -22,10 +23,10 @@ func (k *Knobs) Resolve() error {
 		}
 	}
 	if k.MetricsPort < 0 || k.MetricsPort > 65535 {
-		return loadgen.Usagef("METRICS=%d: expected a port from 1 to 65535, or 0 for none", k.MetricsPort)
+		return about.Option("METRICS", loadgen.Usagef("METRICS=%d: expected a port from 1 to 65535, or 0 for none", k.MetricsPort))
 	}
 	if k.Leader < 0 {
-		return loadgen.Usagef("LEADER=%d: expected a node number, or 0 for any node", k.Leader)
+		return about.Option("LEADER", loadgen.Usagef("LEADER=%d: expected a node number, or 0 for any node", k.Leader))
 	}
 	if err := cmp.Or(k.Validate(), k.checkSLO()); err != nil || k.product.Check == nil {
 		return err
@@ -51,12 +52,12 @@ func (k *Knobs) resolveChoices(set map[string]bool) error {
 	k.StrictReads = k.checkReads != "auto"
 	switch {
 	case k.Mode == loadgen.Closed && set["rate"]:
-		return loadgen.Usagef("RATE=%d: a rate requires MODE=open; in a closed loop the rate is a result", k.Rate)
+		return about.Option("RATE", loadgen.Usagef("RATE=%d: a rate requires MODE=open; in a closed loop the rate is a result", k.Rate))
 	case k.Mode == loadgen.Open && !set["rate"]:
-		return loadgen.Usagef("RATE is missing: MODE=open needs a rate in requests per second (RATE=5000)")
+		return about.Option("RATE", about.Option("MODE", loadgen.Usagef("RATE is missing: MODE=open needs a rate in requests per second (RATE=5000)")))
 	}
 	if p := k.product; len(p.Reads) > 0 && chooseValue("consistency", &k.Consistency, k.consistency, p.Reads...) != nil {
-		return loadgen.Usagef("CONSISTENCY=%s: %s supports %s", k.consistency, p.Name, levels(p))
+		return about.Option("CONSISTENCY", loadgen.Usagef("CONSISTENCY=%s: %s supports %s", k.consistency, p.Name, levels(p)))
 	}
 	if on, err := typed.Bool(k.history); err == nil && !on {
 		k.history = loadgen.NoHistory.String()
@@ -79,17 +80,17 @@ func (k *Knobs) resolveRequests(set map[string]bool) error {
 		return err
 	}
 	if k.Sizes != nil && !p.MixedSizes {
-		return loadgen.Usagef("SIZE=%s: the client of %s sends requests of one size: give a single size or, for a library, use FRONTEND=common", k.Sizes, p.Name)
+		return about.Option("SIZE", loadgen.Usagef("SIZE=%s: the client of %s sends requests of one size: give a single size or, for a library, use FRONTEND=common", k.Sizes, p.Name))
 	}
 	if p.Size > 0 {
 		if set["size"] && k.Size != p.Size {
-			return loadgen.Usagef("SIZE=%d: the protocol of %s fixes the request size at %d bytes", k.Size, p.Name, p.Size)
+			return about.Option("SIZE", loadgen.Usagef("SIZE=%d: the protocol of %s fixes the request size at %d bytes", k.Size, p.Name, p.Size))
 		}
 		k.Size = p.Size
 	}
 	if n := cmp.Or(p.NumberLen, loadgen.NumberLen); k.Size < n {
 		if k.Reads > 0 {
-			return loadgen.Usagef("SIZE=%d: reads require values of at least %d bytes, which identify the write", k.Size, n)
+			return about.Option("SIZE", loadgen.Usagef("SIZE=%d: reads require values of at least %d bytes, which identify the write", k.Size, n))
 		}
 		k.History = loadgen.NoHistory // the writes cannot be told apart
 	} else if injects && !set["reads"] && slices.Contains(p.Reads, k.Consistency) {
@@ -112,7 +113,7 @@ func (k *Knobs) resolveDefaults(set map[string]bool) error {
 	case !set["keys"]:
 		k.Keys = loadgen.FitKeys(k.MeanSize())
 	case k.Keys < 1:
-		return loadgen.Usagef("KEYS=%d: expected 1 or more", k.Keys)
+		return about.Option("KEYS", loadgen.Usagef("KEYS=%d: expected 1 or more", k.Keys))
 	}
 	if k.Settle = k.warmJIT.on; !k.warmJIT.given {
 		k.Settle = !set["warmup"]
@@ -126,7 +127,7 @@ func (k *Knobs) resolveDefaults(set map[string]bool) error {
 	switch {
 	case set["conns"]:
 		if k.Conns < 1 {
-			return loadgen.Usagef("CONNS=%d: expected at least one per lane", k.Conns)
+			return about.Option("CONNS", loadgen.Usagef("CONNS=%d: expected at least one per lane", k.Conns))
 		}
 	case p.OneRequest:
 		k.Conns = min(k.Outstanding(), max(cmp.Or(p.MaxConns, k.Outstanding()), k.Lanes))
@@ -143,14 +144,14 @@ func (k *Knobs) resolveDefaults(set map[string]bool) error {
 func (k *Knobs) checkSLO() error {
 	for _, b := range k.SLO {
 		if b.Of == record.OfReads && len(k.product.Reads) == 0 {
-			return loadgen.Usagef("SLO=%s: %s has no reads: remove %s", k.SLO, k.product.Name, b)
+			return about.Option("SLO", loadgen.Usagef("SLO=%s: %s has no reads: remove %s", k.SLO, k.product.Name, b))
 		}
 	}
 	if err := k.SLO.AppliesTo(k.Workload, k.Reads); err != nil {
-		return loadgen.Usagef("SLO: %v", err)
+		return about.Option("SLO", loadgen.Usagef("SLO: %v", err))
 	}
 	if floor := k.SLO.Floor(k.Reads); k.Mode == loadgen.Open && float64(k.PeakRate()) <= floor {
-		return loadgen.Usagef("SLO: %s requires more than %.0f req/s, but only %d are offered: raise RATE, or lower that bound", k.SLO.Rates(), floor, k.PeakRate())
+		return about.Option("SLO", loadgen.Usagef("SLO: %s requires more than %.0f req/s, but only %d are offered: raise RATE, or lower that bound", k.SLO.Rates(), floor, k.PeakRate()))
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/typed"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -19,7 +20,7 @@ import (
 func choose(name string, value *string, words ...string) error {
 	word, err := typed.Choice(*value, words...)
 	if err != nil {
-		return loadgen.Usagef("%s=%s: %v", Variable(name), *value, err)
+		return about.Option(Variable(name), loadgen.Usagef("%s=%s: %v", Variable(name), *value, err))
 	}
 	*value = word
 	return nil

@@ -3,6 +3,7 @@ package knobs
 import (
 	"cmp"
 
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/typed"
 	"raftrig/internal/workload"
 	"raftrig/loadgen"
@@ -30,7 +31,7 @@ func (k *Knobs) resolveWorkload(set map[string]bool) error {
 		return nil
 	}
 	if set["preload"] && !k.WantPreload {
-		return loadgen.Usagef("PRELOAD=0: WORKLOAD=%s updates and lists existing objects: omit PRELOAD", k.Workload)
+		return about.Option("PRELOAD", about.Option("WORKLOAD", loadgen.Usagef("PRELOAD=0: WORKLOAD=%s updates and lists existing objects: omit PRELOAD", k.Workload)))
 	}
 	k.WantPreload = true
 	if !set["reads"] {

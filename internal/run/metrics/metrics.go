@@ -24,6 +24,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/internal/hdr"
+	"raftrig/internal/text/about"
 	"raftrig/record"
 )
 
@@ -65,10 +66,10 @@ func Listen(addr netip.Addr, port int, product, mode string) (*Server, error) {
 	at := netip.AddrPortFrom(addr, uint16(port))
 	l, err := net.Listen("tcp", at.String())
 	if errors.Is(err, unix.EADDRINUSE) {
-		return nil, fmt.Errorf("METRICS=%d: %v is in use: choose another port, or stop the process that listens on it", port, at)
+		return nil, about.Option("METRICS", fmt.Errorf("METRICS=%d: %v is in use: choose another port, or stop the process that listens on it", port, at))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("METRICS=%d: %w", port, err)
+		return nil, about.Option("METRICS", fmt.Errorf("METRICS=%d: %w", port, err))
 	}
 	labels := prometheus.Labels{"product": product, "mode": mode}
 	s := &Server{registry: prometheus.NewRegistry(), served: make(chan struct{}), taken: make(chan struct{})}

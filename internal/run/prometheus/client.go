@@ -20,6 +20,7 @@ import (
 
 	"raftrig/internal/cluster/tlsfiles"
 	"raftrig/internal/results/past"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 )
@@ -60,7 +61,7 @@ func connect(q past.Query, a Access) (c *client, err error) {
 	if err != nil {
 		return nil, err
 	} else if config != nil && !strings.HasPrefix(c.url, "https:") {
-		return nil, loadgen.Usagef("PROMETHEUS=%s: CACERT, CERT and KEY apply to Prometheus here: use https://, or leave them out", c.url)
+		return nil, about.Option("CACERT", loadgen.Usagef("PROMETHEUS=%s: CACERT, CERT and KEY apply to Prometheus here: use https://, or leave them out", c.url))
 	}
 	if err := cmp.Or(c.readLogin(a.Login), c.readHeaders(q.Headers)); err != nil {
 		return nil, err
@@ -86,7 +87,7 @@ func (c *client) readLogin(file string) error {
 	_, password, basic := strings.Cut(login, ":")
 	switch encoded := base64.StdEncoding.EncodeToString([]byte(login)); {
 	case login == "" || basic && password == "" || strings.ContainsFunc(login, func(r rune) bool { return r < ' ' }):
-		return loadgen.Usagef("LOGIN=%s: the file must hold one line: name:password, or a bearer token", file)
+		return about.Option("LOGIN", loadgen.Usagef("LOGIN=%s: the file must hold one line: name:password, or a bearer token", file))
 	case basic:
 		c.headers.Set("Authorization", "Basic "+encoded)
 		secret.Learn(encoded)

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/text/textfile"
 	"raftrig/loadgen"
@@ -38,7 +39,7 @@ func (c *client) readHeaders(file string) error {
 			strings.ContainsAny(name[:1]+value[:1], `"'`) || strings.Contains(strings.ReplaceAll(value, "\t", " "), " #"):
 			return loadgen.Usagef("PROMETHEUS_HEADERS: line %d: expected a header without quotes or a comment, such as %s", i+1, headerExample)
 		case c.headers.Get(name) != "":
-			return loadgen.Usagef("PROMETHEUS_HEADERS: line %d: LOGIN or an earlier line already sets this header: remove one of them", i+1)
+			return about.Option("LOGIN", loadgen.Usagef("PROMETHEUS_HEADERS: line %d: LOGIN or an earlier line already sets this header: remove one of them", i+1))
 		}
 		c.headers.Set(name, value)
 		secret.Learn(append(secret.OfHeader(name, value), value)...)

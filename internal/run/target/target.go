@@ -13,6 +13,7 @@ import (
 	"raftrig/internal/cluster"
 	"raftrig/internal/fault/faultrun"
 	"raftrig/internal/host/started"
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 )
@@ -78,7 +79,7 @@ func (t *Target) Discover(ctx context.Context, note func(string)) (hosts []strin
 	}
 	endpoints := strings.FieldsFunc(t.Endpoints, func(r rune) bool { return r == ',' || r == ' ' })
 	if len(endpoints) == 0 {
-		return nil, loadgen.Usagef("ENDPOINTS: expected host:port of one or more members, separated by commas")
+		return nil, about.Option("ENDPOINTS", loadgen.Usagef("ENDPOINTS: expected host:port of one or more members, separated by commas"))
 	}
 	ctx, cancel := context.WithTimeout(ctx, AdminTimeout)
 	defer cancel()

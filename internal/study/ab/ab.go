@@ -35,7 +35,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	}
 	a, b := c.Options.Text(option.A), c.Options.Text(option.B)
 	if a == b && c.FullName() == "ab" {
-		return nil, exit.Usagef("A and B are the same: give a difference, as in B=../my-raft, or a NAME to compare a build with itself")
+		return nil, option.About(option.A, exit.Usagef("A and B are the same: give a difference, as in B=../my-raft, or a NAME to compare a build with itself"))
 	}
 	var optional []string
 	if t.threshold != nil {

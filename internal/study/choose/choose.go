@@ -99,7 +99,7 @@ func (c *Strategy) selectParts(knobs []string) error {
 			c.cpuOnly, parts[i] = !slices.Contains(parts, figures.PartThroughput), figures.PartThroughput
 		}
 		if len(parts) == 0 || slices.ContainsFunc(parts, func(p string) bool { return !c.measures(p) }) {
-			return exit.Usagef("ONLY=%s: use rate, crashes, stock-crashes or, with the command figures, cpu, throughput, stock-throughput, curve, separated by commas", c.Only)
+			return option.About(option.ONLY, exit.Usagef("ONLY=%s: use rate, crashes, stock-crashes or, with the command figures, cpu, throughput, stock-throughput, curve, separated by commas", c.Only))
 		}
 		c.parts = parts
 	case c.Quick, c.Figures == "" && c.Turns <= minTurns:
@@ -131,7 +131,7 @@ func (c *Strategy) measures(part string) bool { return slices.Contains(c.parts, 
 
 func (c *Strategy) configureSearch() error {
 	if c.Window < results.MinWindow && c.Figures != "" {
-		return exit.Usagef("WINDOW=%v: published figures require at least %v", c.Window, results.MinWindow)
+		return option.About(option.WINDOW, exit.Usagef("WINDOW=%v: published figures require at least %v", c.Window, results.MinWindow))
 	}
 	switch {
 	case c.Turns > minTurns && !c.Quick:

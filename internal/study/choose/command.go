@@ -21,7 +21,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 		return size.Run(ctx, c)
 	}
 	if c.Options.Has(option.SCALE) {
-		return nil, exit.Usagef("SCALE: it selects a share of RATE: add the rate to size the nodes for, or remove SCALE")
+		return nil, option.About(option.SCALE, exit.Usagef("SCALE: it selects a share of RATE: add the rate to size the nodes for, or remove SCALE"))
 	}
 	return run(ctx, c, new(Strategy), study.Default(c, DefaultTurns, minTurns))
 }
@@ -42,7 +42,7 @@ func Figures(ctx context.Context, c *study.Command) (render.Result, error) {
 
 func run(ctx context.Context, c *study.Command, s *Strategy, turns int) (render.Result, error) {
 	if !c.Options.Has(option.SLO) {
-		return nil, exit.Usagef("SLO is missing: give a latency objective, as in SLO='p99<5ms'")
+		return nil, option.About(option.SLO, exit.Usagef("SLO is missing: give a latency objective, as in SLO='p99<5ms'"))
 	}
 	slo := study.Read(c, option.SLO, parseSLO, nil)
 	s.SLO, s.Only = slo.Latencies(), c.Options.Text(option.ONLY)

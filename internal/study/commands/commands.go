@@ -29,6 +29,7 @@ import (
 	"raftrig/internal/study/tune"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/hosterror"
+	"raftrig/internal/text/about"
 	"raftrig/record"
 	"raftrig/rig"
 	"raftrig/sweep/ladder"
@@ -100,12 +101,12 @@ func prepare(c *study.Command) error {
 		slo, _ := record.ParseSLO(v.Value)
 		switch {
 		case slices.Contains(comparison.Refuses, v.Name) && v.Value != "":
-			return exit.Usagef("%s: %s sets this itself: %s", v, command, comparison.Instead)
+			return about.Option(v.Name, exit.Usagef("%s: %s sets this itself: %s", v, command, comparison.Instead))
 		case slices.Contains(comparison.WithRates, v.Name) && v.Value != "" && !c.Options.Has(option.RATES):
-			return exit.Usagef("%s: %s takes this only for a sweep: add a list such as RATES=1k,2k,5k, or remove it", v, command)
+			return about.Option(v.Name, exit.Usagef("%s: %s takes this only for a sweep: add a list such as RATES=1k,2k,5k, or remove it", v, command))
 		case slices.Contains(comparison.Own, v.Name), o != nil && (o.Group == option.Plans || o.PerRun), option.In(v.Name, engine.SetPerCommand...):
 		case option.In(v.Name, option.SLO) && len(slo.Rates()) > 0:
-			return exit.Usagef("%s: %s sets its own rates: remove %s", v, command, slo.Rates())
+			return about.Option(v.Name, exit.Usagef("%s: %s sets its own rates: remove %s", v, command, slo.Rates()))
 		default:
 			c.Knobs = append(c.Knobs, v.String())
 		}

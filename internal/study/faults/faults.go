@@ -80,7 +80,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	p.Tolerates, p.Invalid = s.tolerates, s.invalid
 	switch {
 	case running && steps.ChangesMembers() && s.Repeats > 1:
-		return nil, exit.Usagef("FAULTS: the script changes the members, so each run needs a new cluster: stop this one, or use REPEATS=1")
+		return nil, option.About(option.FAULTS, exit.Usagef("FAULTS: the script changes the members, so each run needs a new cluster: stop this one, or use REPEATS=1"))
 	case !running:
 		p.Cluster = s.ownCluster(steps)
 	}
@@ -116,7 +116,7 @@ func checkable(c *study.Command, properties []string, subject *study.Subject) er
 		slices.ContainsFunc(search.PropertiesOf(properties), func(p string) bool { return p != "watches" && p != "leases" }) {
 		return nil
 	}
-	return exit.Usagef("%s: only etcd's WORKLOAD=%s has watches and leases: use that, or select other properties", c.Options.Get(option.FAIL_ON).Var, workload.Kubernetes)
+	return option.About(option.FAIL_ON, exit.Usagef("%s: only etcd's WORKLOAD=%s has watches and leases: use that, or select other properties", c.Options.Get(option.FAIL_ON).Var, workload.Kubernetes))
 }
 
 // faultRuns repeats a fault script, and reports what each step cost.

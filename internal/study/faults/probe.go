@@ -85,7 +85,7 @@ func probe(ctx context.Context, s *search.Search, subject *study.Subject, kinds 
 		}
 	}
 	if space.Kinds == nil {
-		err := fmt.Errorf("ONLY: none of these faults can be injected (%s: %s): select other kinds", kinds[0], s.Excluded[kinds[0]])
+		err := option.About(option.ONLY, fmt.Errorf("ONLY: none of these faults can be injected (%s: %s): select other kinds", kinds[0], s.Excluded[kinds[0]]))
 		if lacks[kinds[0]] == "" { // otherwise the host is the cause
 			err = exit.Usagef("%w", err)
 		}

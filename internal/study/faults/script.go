@@ -23,10 +23,10 @@ func (s *faultRuns) script(ctx context.Context, nodes []engine.Node, running boo
 			return nil, err
 		}
 	} else if steps, err = fault.Read(text, nodes[len(nodes)-1].Node); err != nil {
-		return nil, exit.Usagef("FAULTS: %v", err)
+		return nil, option.About(option.FAULTS, exit.Usagef("FAULTS: %v", err))
 	}
 	if err := steps.CheckEffect(fault.Cluster{Members: cluster.Numbers(nodes)}, s.Rates[0]); err != nil {
-		return nil, exit.Usagef("FAULTS: %v", err)
+		return nil, option.About(option.FAULTS, exit.Usagef("FAULTS: %v", err))
 	}
 	return steps, nil
 }

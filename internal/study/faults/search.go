@@ -52,11 +52,11 @@ func runSearch(ctx context.Context, c *study.Command) (render.Result, error) {
 	case s.Limits == search.Limits{}:
 		return nil, exit.Usagef("%s: expected a limit above 0", firstSet(c.Options, option.TIME_LIMIT, option.ROUNDS, option.FAULT_LIMIT))
 	case c.Options.Has(option.REPEATS):
-		return nil, exit.Usagef("REPEATS: a search runs each script once: use ROUNDS or TIME_LIMIT")
+		return nil, option.About(option.REPEATS, exit.Usagef("REPEATS: a search runs each script once: use ROUNDS or TIME_LIMIT"))
 	case subject.Options().Has(option.SLO):
-		return nil, exit.Usagef("SLO: a search judges no latency: remove it")
+		return nil, option.About(option.SLO, exit.Usagef("SLO: a search judges no latency: remove it"))
 	case notBool == nil && !history:
-		return nil, exit.Usagef("HISTORY=0: a search requires the safety check: remove it")
+		return nil, option.About(option.HISTORY, exit.Usagef("HISTORY=0: a search requires the safety check: remove it"))
 	case c.Check:
 		c.Estimate = search.Limits{Time: s.Limits.Time}.Usual()
 		return nil, nil
@@ -172,7 +172,7 @@ func capacity(c *study.Command, subject *study.Subject, parallel int, shared str
 	product := catalog.Find(subject.Product)
 	switch {
 	case parallel > 1 && shared != "":
-		return nil, exit.Usagef("PARALLEL_ROUNDS=%d: the rounds would share %s: remove the option", parallel, shared)
+		return nil, option.About(option.PARALLEL_ROUNDS, exit.Usagef("PARALLEL_ROUNDS=%d: the rounds would share %s: remove the option", parallel, shared))
 	case parallel > 0 || shared != "":
 		return search.Fixed(max(1, parallel)), nil
 	case parallel == adaptive || product.Class != "":

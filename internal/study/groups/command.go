@@ -36,9 +36,9 @@ func Compare(ctx context.Context, c *study.Command) (render.Result, error) {
 	}
 	switch {
 	case c.Options.Given(option.REPEATS):
-		return nil, exit.Usagef("REPEATS: with RAFT_GROUPS, each figure is one run: repeat the command instead")
+		return nil, option.About(option.REPEATS, exit.Usagef("REPEATS: with RAFT_GROUPS, each figure is one run: repeat the command instead"))
 	case c.Options.Given(option.DURABLE) && c.Options.Text(option.DURABLE) == record.Memory && slices.Contains(y.parts, Restart):
-		return nil, exit.Usagef("DURABLE=memory: a restarted cluster needs its log: use written or synced, or leave restart out of ONLY")
+		return nil, option.About(option.DURABLE, exit.Usagef("DURABLE=memory: a restarted cluster needs its log: use written or synced, or leave restart out of ONLY"))
 	}
 	// A product is skipped only if it has no groups at all.
 	fewest := slices.Min(results.Where(y.counts, func(n int) bool { return n > 1 }))

@@ -26,7 +26,7 @@ func RunStall(ctx context.Context, c *study.Command) (render.Result, error) {
 	}
 	options := subject.Options()
 	if least := pause + Margin; options.Duration(option.MEASURE, study.ClientWindow) < least {
-		return nil, exit.Usagef("%s: expected at least %v, with some seconds before and after the stall", option.MEASURE.Is(options.OrDefault(option.MEASURE)), least)
+		return nil, option.About(option.MEASURE, exit.Usagef("%s: expected at least %v, with some seconds before and after the stall", option.MEASURE.Is(options.OrDefault(option.MEASURE)), least))
 	}
 	// Every request that is scheduled during the pause has to be sent. The client's own cap has room for
 	// a second of them; this one has room for twice the pause.

@@ -29,11 +29,11 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	}
 	switch {
 	case c.Options.Given(option.DURABLE) && c.Options.Text(option.DURABLE) == record.Memory:
-		return nil, exit.Usagef("DURABLE=memory: a restarted node needs its log; use written or synced")
+		return nil, option.About(option.DURABLE, exit.Usagef("DURABLE=memory: a restarted node needs its log; use written or synced"))
 	case c.Quick() && c.Options.Has(option.FIGURES):
-		return nil, exit.Usagef("FIGURES: quick runs are not published: omit QUICK")
+		return nil, option.About(option.FIGURES, exit.Usagef("FIGURES: quick runs are not published: omit QUICK"))
 	case s.state > 1<<30:
-		return nil, exit.Usagef("STATE: use at most 1G")
+		return nil, option.About(option.STATE, exit.Usagef("STATE: use at most 1G"))
 	}
 	_, subjects, err := c.Subjects(ctx)
 	if err != nil {

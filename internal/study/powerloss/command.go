@@ -63,7 +63,7 @@ type trial struct {
 // Run implements [study.Func].
 func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	if c.Options.Given(option.SLO) && c.Options.Has(option.SLO) {
-		return nil, exit.Usagef("SLO: power checks only for lost writes, and judges no latency: omit SLO, or use faults with a power-off step")
+		return nil, option.About(option.SLO, exit.Usagef("SLO: power checks only for lost writes, and judges no latency: omit SLO, or use faults with a power-off step"))
 	}
 	t := &trial{progress: c.Progress, runDir: filepath.Join(c.Workspace.Root, "run")}
 	t.rounds = c.Count(option.ROUNDS, study.Default(c, outage.Rounds, quickRounds), 1, study.MaxRuns)
@@ -109,7 +109,7 @@ func (t *trial) run(ctx context.Context, size int, addsOneNode bool) error {
 	if err == nil && addsOneNode { // no other node's sync hides an early acknowledgement
 		t.rounds = oneNodeRounds
 		if err = (&series{trial: t, durable: record.Synced, size: 1, extraOneNode: true}).run(ctx); err != nil {
-			err = fmt.Errorf("CLUSTER=1, %w", err)
+			err = option.About(option.CLUSTER, fmt.Errorf("CLUSTER=1, %w", err))
 		}
 	}
 	return err

@@ -62,7 +62,7 @@ func (s *series) run(ctx context.Context) error {
 			fmt.Fprintf(s.progress, "%s: not covered: a cluster of one node, which did not start: %v\n", s.eng.Name, err)
 			return nil
 		}
-		return fmt.Errorf("DURABLE=%s: %w", s.durable, err)
+		return option.About(option.DURABLE, fmt.Errorf("DURABLE=%s: %w", s.durable, err))
 	}
 	subject := *s.subject // each cluster has its own runs
 	s.ctx = ctx
@@ -234,5 +234,5 @@ func (s *series) withLogs(err error) error {
 		unsaved = nodelog.Save(filepath.Join(s.runDir, s.eng.Name), logs)
 	}
 	err = errors.Join(err, unsaved)
-	return fmt.Errorf("DURABLE=%s, power failure %d (SEED=%d): %w; the nodes' logs: %s", s.durable, s.total.PowerFailures+1, s.Seed, err, logs)
+	return option.About(option.DURABLE, fmt.Errorf("DURABLE=%s, power failure %d (SEED=%d): %w; the nodes' logs: %s", s.durable, s.total.PowerFailures+1, s.Seed, err, logs))
 }

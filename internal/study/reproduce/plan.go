@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/study/modecheck"
 	"raftrig/sweep/ladder"
 )
@@ -44,11 +45,11 @@ func Quick() Settings {
 func (s Settings) Validate() error {
 	switch {
 	case !(s.Scale >= 0.001 && s.Scale <= 1):
-		return fmt.Errorf("SCALE=%v: use 0.001 to 1", s.Scale)
+		return option.About(option.SCALE, fmt.Errorf("SCALE=%v: use 0.001 to 1", s.Scale))
 	case s.Points < 0 || s.Points == 1:
-		return fmt.Errorf("POINTS=%d: a sweep requires at least 2 rates", s.Points)
+		return option.About(option.POINTS, fmt.Errorf("POINTS=%d: a sweep requires at least 2 rates", s.Points))
 	case s.Warmup < 0 || s.Measure < time.Second:
-		return fmt.Errorf("WARMUP=%v MEASURE=%v: use a warm-up of 0s or more and a window of 1s or more", s.Warmup, s.Measure)
+		return option.About(option.WARMUP, fmt.Errorf("WARMUP=%v MEASURE=%v: use a warm-up of 0s or more and a window of 1s or more", s.Warmup, s.Measure))
 	}
 	return nil
 }

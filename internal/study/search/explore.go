@@ -73,7 +73,7 @@ func (s *Search) explore(ctx context.Context) error {
 				s.result.Parallel = max(s.result.Parallel, u.rounds)
 				go func() { ended <- s.try(ctx, round) }()
 			} else {
-				err = exit.Usagef("ONLY: no script of %s fits this cluster: select further kinds", join(s.Space.Kinds))
+				err = option.About(option.ONLY, exit.Usagef("ONLY: no script of %s fits this cluster: select further kinds", join(s.Space.Kinds)))
 				stop()
 			}
 		}

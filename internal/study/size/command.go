@@ -34,11 +34,11 @@ const (
 func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	for _, k := range []option.Key{option.TURNS, option.CONFIRM, option.TIME_LIMIT} {
 		if c.Options.Given(k) {
-			return nil, exit.Usagef("%s: with RATE, choose searches for no rate: remove one of the two", k)
+			return nil, option.About(k, exit.Usagef("%s: with RATE, choose searches for no rate: remove one of the two", k))
 		}
 	}
 	if !c.Options.Has(option.SLO) {
-		return nil, exit.Usagef("SLO is missing: give a latency objective, as in SLO='p99<5ms'")
+		return nil, option.About(option.SLO, exit.Usagef("SLO is missing: give a latency objective, as in SLO='p99<5ms'"))
 	}
 	parts := []sizing.Part{sizing.Healthy, sizing.Down}
 	q := sizing.Question{
@@ -83,9 +83,9 @@ func complete(q sizing.Question, slo record.SLO, s *study.Subject) (sizing.Quest
 	switch shares := (&sizing.Series{Question: q}).Shares(); {
 	case q.Scale == 1:
 	case q.Skewed:
-		return q, exit.Usagef("SCALE: with KEY_DIST=zipf, no share of the groups has the hot keys' rate: remove one of the two")
+		return q, option.About(option.SCALE, exit.Usagef("SCALE: with KEY_DIST=zipf, no share of the groups has the hot keys' rate: remove one of the two"))
 	case len(shares) < 2:
-		return q, exit.Usagef("SCALE=%g: an estimate requires two shares with a group per node or more: raise SCALE or RAFT_GROUPS", q.Scale)
+		return q, option.About(option.SCALE, exit.Usagef("SCALE=%g: an estimate requires two shares with a group per node or more: raise SCALE or RAFT_GROUPS", q.Scale))
 	}
 	return q, nil
 }
@@ -101,7 +101,7 @@ func parseScale(text string) (float64, error) {
 func parseSLO(text string) (record.SLO, error) {
 	slo, err := record.ParseSLO(text)
 	if err == nil && len(slo.Rates()) > 0 {
-		err = fmt.Errorf("RATE is the throughput: give only bounds of latency, without %s", slo.Rates())
+		err = option.About(option.RATE, fmt.Errorf("RATE is the throughput: give only bounds of latency, without %s", slo.Rates()))
 	}
 	return slo, err
 }

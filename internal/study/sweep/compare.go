@@ -63,11 +63,11 @@ func usage(err error) error {
 func refuseOthers(o option.Set) error {
 	for _, k := range []option.Key{option.RATE, option.ONLY} {
 		if o.Given(k) && o.Has(k) {
-			return exit.Usagef("%s: RATES selects the loads: remove one of the two", o.Get(k).Var)
+			return option.About(k, option.About(option.RATES, exit.Usagef("%s: RATES selects the loads: remove one of the two", o.Get(k).Var)))
 		}
 	}
 	if o.Given(option.WINDOW) && o.Has(option.MEASURE) {
-		return exit.Usagef("WINDOW and MEASURE both set the length of a run: remove one of the two")
+		return option.About(option.WINDOW, exit.Usagef("WINDOW and MEASURE both set the length of a run: remove one of the two"))
 	}
 	return nil
 }

@@ -39,12 +39,12 @@ func goalOf(s *study.Subject, c *cost) (g goal, err error) {
 	}
 	if !strings.EqualFold(options.Text(option.MODE), "open") {
 		if g.isFailover() {
-			return g, exit.Usagef("FAULTS applies only to an open loop: add MODE=open and a RATE")
+			return g, option.About(option.FAULTS, exit.Usagef("FAULTS applies only to an open loop: add MODE=open and a RATE"))
 		}
 		return g, nil
 	}
 	if g.rate, err = record.ParseRate(options.Text(option.RATE)); err != nil {
-		return g, exit.Usagef("%s: tune requires one steady rate with MODE=open, such as RATE=5k", options.Get(option.RATE))
+		return g, option.About(option.RATE, exit.Usagef("%s: tune requires one steady rate with MODE=open, such as RATE=5k", options.Get(option.RATE)))
 	}
 	if g.isFailover() {
 		return g, nil
@@ -56,7 +56,7 @@ func goalOf(s *study.Subject, c *cost) (g goal, err error) {
 	g.percentile = results.SLOPercentile{Of: slo[0].Of, Rank: slo[0].Rank}
 	g.window = record.WindowFor(slo.RequestsOfAll(s.Reads()), float64(g.rate), false, options.Int(option.BURST))
 	if options.Duration(option.MEASURE, g.window) < g.window {
-		return g, exit.Usagef("%s has too few requests for %v at this rate: use at least %v", options.Get(option.MEASURE), g.percentile, g.window)
+		return g, option.About(option.MEASURE, exit.Usagef("%s has too few requests for %v at this rate: use at least %v", options.Get(option.MEASURE), g.percentile, g.window))
 	}
 	return g, nil
 }
@@ -68,12 +68,12 @@ func leaderCrashes(text string) (fault.Script, error) {
 	}
 	script, err := fault.Read(text, fault.AnyNode)
 	if err != nil {
-		return nil, exit.Usagef("FAULTS: %w", err)
+		return nil, option.About(option.FAULTS, exit.Usagef("FAULTS: %w", err))
 	}
 	for _, step := range script {
 		for _, leader := range []int{1, 2} { // a fixed node is at most one of them
 			if f, err := step.Resolve([]int{1, 2, 3}, nil, leader); err != nil || f.Kind != fault.Kill || !slices.Equal(f.Nodes, []int{leader}) {
-				return nil, exit.Usagef("FAULTS: %q: tune compares only leader crashes: use steps such as 'calm kill leader until served'", step.Text)
+				return nil, option.About(option.FAULTS, exit.Usagef("FAULTS: %q: tune compares only leader crashes: use steps such as 'calm kill leader until served'", step.Text))
 			}
 		}
 	}

@@ -62,7 +62,7 @@ func (y *Strategy) Plan(ctx context.Context, s *study.Subject, durabilities []st
 	}
 	least := y.firstRound()
 	if y.Runs = cmp.Or(y.Runs, max(y.size.runs, least*4/3)); y.Runs < least {
-		return nil, exit.Usagef("RUNS=%d: trying each value once takes %d runs: raise it, or try fewer values", y.Runs, least)
+		return nil, option.About(option.RUNS, exit.Usagef("RUNS=%d: trying each value once takes %d runs: raise it, or try fewer values", y.Runs, least))
 	}
 	cold, _ := s.Cold(ctx) // a Makefile need not declare COLD
 	if cold > time.Second {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"raftrig/internal/analysis/stats"
+	"raftrig/internal/option"
 	"raftrig/internal/results"
 	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
@@ -21,7 +22,7 @@ func (y *Strategy) checkLimit(cold time.Duration) error {
 		if !y.Quick {
 			remedy = "add QUICK=1"
 		}
-		return exit.Usagef("TIME_LIMIT=%v: trying each value once and confirming the best takes about %v: raise it, or %s", y.Limit, least.Round(time.Second), remedy)
+		return option.About(option.TIME_LIMIT, exit.Usagef("TIME_LIMIT=%v: trying each value once and confirming the best takes about %v: raise it, or %s", y.Limit, least.Round(time.Second), remedy))
 	}
 	return nil
 }

@@ -7,13 +7,14 @@ import (
 	"os"
 	"strings"
 
+	"raftrig/internal/text/about"
 	"raftrig/internal/text/textfile"
 )
 
 // CheckEndpoints refuses a value of ENDPOINTS that has a login, without quoting it.
 func CheckEndpoints(value string) error {
 	if strings.Contains(value, "@") {
-		return errors.New("ENDPOINTS contains a login: give only host:port, and set LOGIN to a file that holds name:password")
+		return about.Option("ENDPOINTS", errors.New("ENDPOINTS contains a login: give only host:port, and set LOGIN to a file that holds name:password"))
 	}
 	return nil
 }
@@ -34,9 +35,9 @@ func CheckLogin(file string) error {
 
 func loginError(err error) error {
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
-		return fmt.Errorf("LOGIN: %w: it names a file that holds the login, such as name:password", failed.Err)
+		return about.Option("LOGIN", fmt.Errorf("LOGIN: %w: it names a file that holds the login, such as name:password", failed.Err))
 	} else if err != nil {
-		return fmt.Errorf("LOGIN: the file is %w", err)
+		return about.Option("LOGIN", fmt.Errorf("LOGIN: the file is %w", err))
 	}
 	return nil
 }
