@@ -3,7 +3,6 @@ package figures
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/table"
@@ -63,7 +62,7 @@ func (a ClosedRuns) Cell() table.Cell {
 	if a.RemoteLeader {
 		note += RemoteLeaderNote
 	}
-	v := throughput.With(valueOf(rates)).Bounded(a.Bound)
+	v := throughput.Samples(rates).Bounded(a.Bound)
 	v.Invalid = len(a.Rates) == 0
 	switch {
 	case a.Unsupported != "":
@@ -83,15 +82,11 @@ func (a ClosedRuns) CPU() table.Cell {
 	if len(a.LeaderUS) == 0 {
 		return table.Unknown()
 	}
-	follower := table.FollowerCPU.With(valueOf(a.FollowerUS))
+	follower := table.FollowerCPU.Samples(a.FollowerUS)
 	if !follower.Known() { // a single node
 		follower = table.FollowerCPU.Number(0)
 	}
-	return table.Cell{table.LeaderCPU.With(valueOf(a.LeaderUS)), table.Text(", "), follower, table.Text(" us")}
-}
-
-func valueOf(samples []float64) results.Value {
-	return results.Value{Samples: slices.Sorted(slices.Values(samples))}
+	return table.Cell{table.LeaderCPU.Samples(a.LeaderUS), table.Text(", "), follower, table.Text(" us")}
 }
 
 // Describe formats everything in a phrase.

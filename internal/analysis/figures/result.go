@@ -115,7 +115,7 @@ func (r CrashResult) Failover() table.Cell {
 		cell = cell.Then(" or more")
 	}
 	if len(r.Elected) > 0 {
-		cell = append(cell.Then("; election "), table.Election.With(valueOf(r.Elected)))
+		cell = append(cell.Then("; election "), table.Election.Samples(r.Elected))
 	}
 	if r.CrashSynced {
 		cell = cell.Then("; synced")

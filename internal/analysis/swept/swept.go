@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/display"
 	"raftrig/sweep/ladder"
 )
@@ -37,6 +38,12 @@ func Named(name string, all ...ladder.Row) results.Value {
 		return Latency(99, all...)
 	}
 	return results.Pool(all, func(r ladder.Row) (results.Sample, bool) { return r.SLOSample(name) })
+}
+
+// Figure is Named as the value of a table.
+func Figure(name string, all ...ladder.Row) table.Value {
+	f := table.Figure{Key: name + "_us", Heading: name, Unit: table.Microseconds, Format: table.Format{Notation: table.Latency, Marks: table.Relations}, Better: table.Lower}
+	return f.With(Named(name, all...))
 }
 
 // Text formats a percentile with its bound and its unit, as in ">=11.5 s". An unknown one is a dash.

@@ -9,6 +9,7 @@ import (
 	"raftrig/internal/analysis/swept"
 	"raftrig/internal/render"
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/display"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -74,21 +75,34 @@ func (z Zone) Document() render.Document {
 }
 
 // Curve has a row for each point, with the medians of its runs.
-func Curve(points []Point) render.Styled {
+func Curve(points []Point) table.Styled {
 	if len(points) == 0 {
-		return render.Styled{}
+		return table.Styled{}
 	}
 	percentiles := swept.Percentiles(points[0].Rows...)
 	medians := results.Map(percentiles, func(name string) string { return "median " + name })
-	rows := render.Table{slices.Concat([]string{"offered/s", "runs", "achieved/s"}, medians, []string{"result"})}
+	t := table.Table{Header: slices.Concat([]string{"offered/s", "runs", "achieved/s"}, medians, []string{"result"})}
 	for _, p := range points {
-		row := []string{ladder.FormatRate(p.Rate), strconv.Itoa(p.Runs), fmt.Sprintf("%.0f", p.Achieved)}
+		cells := []table.Cell{{p.achieved()}}
 		for _, name := range percentiles {
-			row = append(row, swept.Format(swept.Named(name, p.Rows...)))
+			cells = append(cells, table.Cell{p.Latency(name)})
 		}
-		rows = append(rows, append(row, p.Result()))
+		t.Add([]string{ladder.FormatRate(p.Rate), strconv.Itoa(p.Runs)}, append(cells, table.Plain(p.Result()))...)
 	}
-	return render.Styled{Rows: rows, End: len(rows[0]) - 1, Prose: true}
+	return table.Styled{Table: t, RightAligned: len(t.Header) - 1, Prose: true}
+}
+
+// Latency is one of swept.Percentiles in the point's runs.
+func (p Point) Latency(percentile string) table.Value {
+	v := swept.Figure(percentile, p.Rows...)
+	v.Invalid = p.Invalid()
+	return v
+}
+
+func (p Point) achieved() table.Value {
+	v := table.Throughput.In(table.Format{Marks: table.Unmarked}).With(results.Pool(p.Rows, func(r ladder.Row) (results.Sample, bool) { return r.Sample(r.Achieved), true }))
+	v.Invalid = p.Invalid()
+	return v
 }
 
 // Result says whether the rate passes, and what qualifies its figures.

@@ -28,7 +28,7 @@ func outageRows(products []*faultcost.Product) [][]string {
 	for _, f := range shownFaults {
 		rows[0] = append(rows[0], f.title)
 	}
-	names := faultcost.SideBySide(products)[0][1:] // with VIOLATED or FAILED
+	names := faultcost.SideBySide(products).Header[1:] // with VIOLATED or FAILED
 	for i, p := range products {
 		name := strings.Replace(names[i], p.Product, cmp.Or(figures.ShortVersion(p.Version), p.Product), 1)
 		row := []string{cell.Link(name, "../figures/"+p.Product+"/faults.svg")}

@@ -3,6 +3,7 @@ package faultcost
 import (
 	"slices"
 
+	"raftrig/internal/results/table"
 	"raftrig/record"
 )
 
@@ -31,18 +32,21 @@ func (m *medians) noteMedians(f record.Fault) {
 	}
 }
 
-// latencyRows is the table of latency before and during each step; nil for older records.
-func (d *Product) latencyRows() (rows [][]string) {
-	during := func(ms []float64, atLeast bool) string {
-		return record.Percentile{AtLeast: atLeast}.Bound() + middle(ms)
-	}
+var (
+	p50Before = cost("p50_before_ms", table.Millis)
+	p50During = cost("p50_during_ms", table.Millis)
+	p99Before = cost("p99_before_ms", table.Millis)
+	p99During = cost("p99_during_ms", table.Millis)
+)
+
+// latencyTable has the latency before and during each step. It is empty for older records.
+func (d *Product) latencyTable() table.Table {
+	t := table.Table{Header: []string{"latency in ms", "p50 before", "p50", "p99 before", "p99"}}
 	for _, c := range d.Faults {
 		if len(c.P50DuringMS) > 0 {
-			rows = append(rows, []string{"during " + c.Fault, middle(c.P50BeforeMS), during(c.P50DuringMS, c.P50AtLeast), middle(c.P99BeforeMS), during(c.P99DuringMS, c.P99AtLeast)})
+			t.Add([]string{"during " + c.Fault}, c.median(p50Before, c.P50BeforeMS), c.lowerBound(p50During, c.P50DuringMS, c.P50AtLeast),
+				c.median(p99Before, c.P99BeforeMS), c.lowerBound(p99During, c.P99DuringMS, c.P99AtLeast))
 		}
 	}
-	if rows == nil {
-		return nil
-	}
-	return slices.Insert(rows, 0, []string{"latency in ms", "p50 before", "p50", "p99 before", "p99"})
+	return t
 }

@@ -1,11 +1,10 @@
 package faultcost
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 
-	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/record"
 )
 
@@ -52,18 +51,21 @@ func (c catchUp) columns() [][]float64 {
 	return [][]float64{c.RedundantS, c.ReceivedMiB, c.Snapshots, c.P99BeforeMS, c.P99DuringMS}
 }
 
-// catchUpRows is the table of the steps that changed members or caused snapshots; nil
-// without any.
-func (d *Product) catchUpRows() (rows [][]string) {
+var (
+	timeToRedundancy = cost("redundant_s", table.Seconds)
+	received         = cost("received_mib", table.Mebibytes)
+	snapshots        = cost("snapshots_installed", table.Count).In(table.Format{Notation: table.Trimmed, Decimals: 1, Marks: table.Unmarked})
+)
+
+// catchUpTable has the steps that changed members or caused snapshots.
+func (d *Product) catchUpTable() table.Table {
+	t := table.Table{Header: []string{"step", "n", "full redundancy", "received MiB", "snapshots", "p99 before ms", "p99 during ms"}}
 	for _, c := range d.Faults {
 		if len(c.Snapshots) == 0 || len(c.RedundantS) == 0 && slices.Max(c.Snapshots) == 0 {
 			continue
 		}
-		rows = append(rows, []string{c.Fault, strconv.Itoa(len(c.Snapshots)), middle(c.RedundantS), middle(c.ReceivedMiB),
-			fmt.Sprint(results.Median(c.Snapshots)), middle(c.P99BeforeMS), record.Percentile{AtLeast: c.P99AtLeast}.Bound() + middle(c.P99DuringMS)})
+		t.Add([]string{c.Fault, strconv.Itoa(len(c.Snapshots))}, c.median(timeToRedundancy, c.RedundantS), c.median(received, c.ReceivedMiB),
+			c.median(snapshots, c.Snapshots), c.median(p99Before, c.P99BeforeMS), c.lowerBound(p99During, c.P99DuringMS, c.P99AtLeast))
 	}
-	if rows == nil {
-		return nil
-	}
-	return slices.Insert(rows, 0, []string{"step", "n", "full redundancy", "received MiB", "snapshots", "p99 before ms", "p99 during ms"})
+	return t
 }

@@ -39,7 +39,7 @@ func SoFar(runs []*record.Run) [][]string {
 	rows := [][]string{{head, "n", "outage", "elected", "worst", "caught up"}}
 	for _, c := range d.Faults {
 		if len(c.OutageS) > 0 {
-			rows = append(rows, []string{c.Fault, fmt.Sprint(len(c.OutageS)), middle(c.OutageS), middle(c.ElectedS), c.worst(), middle(c.CaughtUpS)})
+			rows = append(rows, []string{c.Fault, fmt.Sprint(len(c.OutageS)), middle(c.OutageS), middle(c.ElectedS), c.worst().String(), middle(c.CaughtUpS)})
 		}
 	}
 	return rows

@@ -6,58 +6,92 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"raftrig/internal/analysis/explain"
 	"raftrig/internal/render"
 	"raftrig/internal/results"
 	"raftrig/internal/results/proof"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/plural"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
 
-// seconds with as many digits as mean something.
-func seconds(v float64) string {
-	if v >= 9.95 {
-		return strconv.FormatFloat(v, 'f', 1, 64)
-	}
-	return strconv.FormatFloat(v, 'f', 2, 64)
+// hundredths has as many digits as mean something.
+var hundredths = table.Format{Notation: table.Hundredths, Marks: table.SpacedRelations}
+
+// cost declares a figure of a fault. Its key is that of its samples in JSON, and of its column in CSV.
+func cost(key string, unit table.Unit) table.Figure {
+	return table.Figure{Key: key, Unit: unit, Format: hundredths, Better: table.Lower}
 }
 
+var (
+	outageTime     = cost("outage_s", table.Seconds)
+	worstOutage    = cost("outage_worst_s", table.Seconds)
+	inTimeouts     = cost("outage_timeouts", table.Ratio).In(table.Format{Decimals: 1, Marks: table.Unmarked})
+	electionTime   = cost("elected_s", table.Seconds)
+	lostTime       = cost("lost_s", table.Seconds)
+	recoveryTime   = cost("recovered_s", table.Seconds)
+	outageAtReturn = cost("back_s", table.Seconds)
+	catchUpTime    = cost("caught_up_s", table.Seconds)
+)
+
+func seconds(v float64) string { return hundredths.Number(v) }
+
 // middle of values; - where there are none.
-func middle(values []float64) string {
-	if len(values) == 0 {
-		return "-"
-	}
-	return seconds(results.Median(values))
+func middle(values []float64) string { return outageTime.Samples(values).String() }
+
+// median has a figure's samples, which are from the runs that have made the fault.
+func (c Cost) median(f table.Figure, samples []float64) table.Cell {
+	return table.Cell{c.value(f, samples)}
+}
+
+func (c Cost) value(f table.Figure, samples []float64) table.Value {
+	v := f.Samples(samples).From(slices.CompactFunc(slices.Clone(c.outage.Runs), time.Time.Equal)...)
+	v.Cold = c.Cold
+	return v
+}
+
+// lowerBound is median for samples of which some may be lower bounds.
+func (c Cost) lowerBound(f table.Figure, samples []float64, atLeast bool) table.Cell {
+	return table.Cell{c.value(f, samples).Bounded(results.AtLeast.If(atLeast))}
 }
 
 // recovered says also how often that did not happen.
-func (c Cost) recovered() string {
-	never := len(c.OutageS) - len(c.RecoveredS)
+func (c Cost) recovered() table.Cell {
+	cell, never := c.median(recoveryTime, c.RecoveredS), len(c.OutageS)-len(c.RecoveredS)
 	switch {
 	case len(c.RecoveredS) > 0 && never > 0:
-		return fmt.Sprintf("%s (%d never)", middle(c.RecoveredS), never)
+		return cell.Then(fmt.Sprintf(" (%d never)", never))
 	case never > 0 && c.Open:
-		return "never"
+		return table.Plain("never")
 	}
-	return middle(c.RecoveredS)
+	return cell
 }
 
 // elected is the median election time, with the number of elections if some samples had none.
-func (c Cost) elected() string {
+func (c Cost) elected() table.Cell {
+	cell := c.median(electionTime, c.ElectedS)
 	if n := len(c.ElectedS); n > 0 && n < len(c.OutageS) {
-		return fmt.Sprintf("%s (%d of %d)", middle(c.ElectedS), n, len(c.OutageS))
+		return cell.Then(fmt.Sprintf(" (%d of %d)", n, len(c.OutageS)))
 	}
-	return middle(c.ElectedS)
+	return cell
+}
+
+// outageCell leaves the bound unmarked, because the worst outage has the mark.
+func (c Cost) outageCell() table.Cell {
+	return c.lowerBound(outageTime.In(hundredths.Marked(table.Unmarked)), c.OutageS, c.Open)
 }
 
 // outages are all of them.
-func (c Cost) outages() string { return strings.Join(results.Map(c.OutageS, seconds), " ") }
+func (c Cost) outages() table.Cell {
+	return table.Join(" ", results.Map(c.OutageS, func(s float64) table.Cell { return table.Cell{outageTime.Number(s)} })...)
+}
 
 // worst outage; a lower bound where the end was not seen.
-func (c Cost) worst() string {
-	return record.Percentile{AtLeast: c.Open}.Bound() + seconds(slices.Max(c.OutageS))
+func (c Cost) worst() table.Cell {
+	return c.lowerBound(worstOutage, []float64{slices.Max(c.OutageS)}, c.Open)
 }
 
 // Report has the violations, then each product's tables, and then the products side by side.
@@ -120,9 +154,9 @@ func (d *Product) document() render.Document {
 	if len(d.Faults) == 0 {
 		return render.Document{title, checks}
 	}
-	costs := render.Table{{"fault", "n", "outage", "elected", "in T", "worst", "lost", "recovered", "at return", "caught up", "all outages"}}
+	costs := table.Table{Header: []string{"fault", "n", "outage", "elected", "in T", "worst", "lost", "recovered", "at return", "caught up", "all outages"}, Rows: results.Map(d.Faults, d.row)}
 	return render.Document{
-		title, append(costs, results.Map(d.Faults, d.row)...), render.Table(d.groupRows()), render.Table(d.catchUpRows()), render.Table(d.latencyRows()),
+		title, costs, d.groupTable(), d.catchUpTable(), d.latencyTable(),
 		slices.Concat(checks, d.samples(), explain.BesideFaults(d.all, results.CountsFaults)), d.Quick.Lines(),
 	}
 }
@@ -150,7 +184,7 @@ func (d *Product) validity() (lines []string) {
 func (d *Product) samples() (lines []string) {
 	if slices.ContainsFunc(d.Faults, func(c Cost) bool { return len(c.OutageS) > 0 && len(c.OutageS) < results.MinCrashes }) {
 		lines = append(lines, fmt.Sprintf("Medians of n samples. Use REPEATS=%d or more for figures that you publish.", results.MinCrashes))
-	} else if d.catchUpRows() != nil || d.latencyRows() != nil {
+	} else if d.catchUpTable().Rows != nil || d.latencyTable().Rows != nil {
 		lines = append(lines, "Medians of n samples.")
 	}
 	for _, c := range d.Faults {
@@ -175,62 +209,68 @@ func Comparison(all []*Product) render.Document {
 	if len(all) < 2 {
 		return nil
 	}
-	d := render.Document{render.Heading("Median outage / median election time (worst outage), in seconds, of n samples"), render.Table(SideBySide(all))}
+	t := SideBySide(all)
+	var compared render.Block = t
+	if t.Rows == nil { // the header still says which products have failed
+		compared = render.Table{t.Header}
+	}
+	d := render.Document{render.Heading("Median outage / median election time (worst outage), in seconds, of n samples"), compared}
 	if all[0].Quick != nil {
 		d = append(d, render.Lines{"quick: these are too few samples to rank the products; run it without QUICK for that"})
 	}
 	return d
 }
 
-func (d *Product) row(c Cost) []string {
+func (d *Product) row(c Cost) table.Row {
+	settings := []string{c.Fault, strconv.Itoa(len(c.OutageS))}
 	if len(c.OutageS) == 0 {
-		return []string{c.Fault, "0", "-", "-", "-", "-", "-", "-", "-", "-", "none"}
+		return table.Row{Settings: settings, Cells: append(slices.Repeat([]table.Cell{table.Unknown()}, 8), table.Plain("none"))}
 	}
-	median, inT := c.outage.Median(), "-"
+	var timeouts []float64
 	if d.TimeS > 0 {
-		inT = strconv.FormatFloat(median/d.TimeS, 'f', 1, 64)
+		timeouts = []float64{c.outage.Median() / d.TimeS}
 	}
-	return []string{c.Fault, strconv.Itoa(len(c.OutageS)), seconds(median), c.elected(), inT, c.worst(), middle(c.LostS), c.recovered(), middle(c.BackS), middle(c.CaughtUpS), c.outages()}
+	return table.Row{Settings: settings, Cells: []table.Cell{
+		c.outageCell(), c.elected(), c.median(inTimeouts, timeouts), c.worst(), c.median(lostTime, c.LostS),
+		c.recovered(), c.median(outageAtReturn, c.BackS), c.median(catchUpTime, c.CaughtUpS), c.outages(),
+	}}
 }
 
 // compact is the cost in one cell.
-func (c Cost) compact() string {
+func (c Cost) compact() table.Cell {
+	elected := c.median(electionTime, c.ElectedS)
 	if len(c.OutageS) == 1 {
-		return fmt.Sprintf("%s / %s, n=1", c.worst(), middle(c.ElectedS))
+		return table.Join(" / ", c.worst(), elected).Then(", n=1")
 	}
-	return fmt.Sprintf("%s / %s (%s), n=%d", middle(c.OutageS), middle(c.ElectedS), c.worst(), len(c.OutageS))
+	medians := table.Join(" / ", c.outageCell(), elected)
+	return append(medians.Then(" ("), c.worst()...).Then(fmt.Sprintf("), n=%d", len(c.OutageS)))
 }
 
 // SideBySide returns a table with a row per fault and a column per product.
-func SideBySide(all []*Product) [][]string {
-	rows := [][]string{{"fault"}}
-	for _, d := range all {
-		rows[0] = append(rows[0], d.Product)
-		for _, c := range d.Faults {
-			if !slices.ContainsFunc(rows, func(r []string) bool { return r[0] == c.Fault }) {
-				rows = append(rows, []string{c.Fault})
+func SideBySide(all []*Product) table.Table {
+	t := table.Table{Header: append([]string{"fault"}, results.Map(all, (*Product).heading)...)}
+	costs := slices.Concat(results.Map(all, func(d *Product) []Cost { return d.Faults })...)
+	for _, fault := range results.Distinct(costs, func(c Cost) string { return c.Fault }) {
+		t.Add([]string{fault}, results.Map(all, func(d *Product) table.Cell {
+			i := slices.IndexFunc(d.Faults, func(c Cost) bool { return c.Fault == fault && len(c.OutageS) > 0 })
+			if i < 0 {
+				return table.Unknown()
 			}
-		}
+			return d.Faults[i].compact()
+		})...)
 	}
-	for i := range rows[1:] {
-		for _, d := range all {
-			text := "-"
-			for _, c := range d.Faults {
-				if c.Fault == rows[i+1][0] && len(c.OutageS) > 0 {
-					text = c.compact()
-				}
-			}
-			rows[i+1] = append(rows[i+1], text)
-		}
+	return t
+}
+
+// heading is the product's name, with its gravest failure.
+func (d *Product) heading() string {
+	switch {
+	case len(d.Violated) > 0:
+		return d.Product + " VIOLATED"
+	case len(d.Unrecovered) > 0:
+		return d.Product + " FAILED"
 	}
-	for i, d := range all {
-		if len(d.Violated) > 0 {
-			rows[0][i+1] += " VIOLATED"
-		} else if len(d.Unrecovered) > 0 {
-			rows[0][i+1] += " FAILED"
-		}
-	}
-	return rows
+	return d.Product
 }
 
 // csvRows has a row for each fault of each product.
@@ -246,7 +286,7 @@ func csvRows(all []*Product) [][]string {
 			row := []string{d.Product, fmt.Sprint(d.Rate), fmt.Sprint(d.Nodes), d.Durable, fmt.Sprint(d.TimeS), fmt.Sprint(d.Runs),
 				fmt.Sprint(len(d.Violated)), fmt.Sprint(len(d.Invalid)), c.Fault, fmt.Sprint(len(c.OutageS))}
 			rows = append(rows, slices.Concat(row, middles(c.OutageS, c.OutageS[max(0, len(c.OutageS)-1):], c.LostS, c.RecoveredS, c.BackS, c.CaughtUpS),
-				[]string{c.outages()}, middles(c.ElectedS), []string{fmt.Sprint(len(c.ElectedS)), fmt.Sprint(len(d.Unrecovered))},
+				[]string{c.outages().String()}, middles(c.ElectedS), []string{fmt.Sprint(len(c.ElectedS)), fmt.Sprint(len(d.Unrecovered))},
 				middles(c.columns()...), []string{flag(c.P99AtLeast)}, middles(c.P50BeforeMS, c.P50DuringMS), []string{flag(c.P50AtLeast)}))
 		}
 	}

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/analysis/figures"
 	"raftrig/internal/analysis/swept"
 	"raftrig/internal/analysis/zone"
 	"raftrig/internal/render"
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/listing"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -92,63 +92,64 @@ func (w Sweep) confounded() bool {
 }
 
 // Highest is the highest good rate, as in "at least 5k/s", or says why there is none.
-func (w Sweep) Highest() string {
+func (w Sweep) Highest() string { return w.highest().String() }
+
+var highestGoodRate = table.Figure{Key: "highest_good_per_s", Unit: table.PerSecond, Format: table.Format{Notation: table.ExactRate, Suffix: "/s"}, Better: table.Higher}
+
+func (w Sweep) highest() table.Cell {
 	good := w.good()
 	switch {
 	case w.violated():
-		return "none (safety violation)"
+		return table.Plain("none (safety violation)")
 	case good.Rate == 0 && (w.Undecided() || !w.Limited() || w.MetAboveFailure() != nil):
-		return record.NotDecided
+		return table.Plain(record.NotDecided)
 	case good.Rate == 0:
-		return "none"
+		return table.Plain("none")
 	}
-	text := results.AtLeast.If(!w.Limited()).Mark(perSecond(good.Rate))
+	rate := highestGoodRate.Number(float64(good.Rate)).Bounded(results.AtLeast.If(!w.Limited()))
 	if good.Invalid() {
-		text += zone.InvalidMark
+		rate.Invalid = true
+		return table.Cell{rate}.Then(zone.InvalidMark)
 	}
-	return text
+	return table.Cell{rate}
 }
 
 func perSecond(rate int64) string { return ladder.FormatRate(rate) + "/s" }
 
 // Table has a row for each rate of one sweep. Of several, it has a row for each and a column for each rate.
-func (s Set) Table() render.Styled {
+func (s Set) Table() table.Styled {
 	if len(s.Sweeps) == 1 {
 		return zone.Curve(s.Sweeps[0].Points)
 	}
 	rates, percentiles, mixed := s.rates(), s.percentiles(), len(results.Distinct(s.Sweeps, Sweep.class)) > 1
-	rows := render.Table{append([]string{"product", "highest good rate"}, results.Map(rates, func(rate int64) string { return "at " + perSecond(rate) })...)}
+	t := table.Table{Header: append([]string{"product", "highest good rate"}, results.Map(rates, func(rate int64) string { return "at " + perSecond(rate) })...)}
 	for _, w := range s.Sweeps {
-		row := []string{w.Product, w.Highest()}
+		name := w.Product
 		if mixed {
-			row[0] += " (" + w.class() + ")"
+			name += " (" + w.class() + ")"
 		}
-		rows = append(rows, append(row, results.Map(rates, func(rate int64) string { return w.cell(rate, percentiles) })...))
+		latencies := results.Map(rates, func(rate int64) table.Cell { return w.cell(rate, percentiles) })
+		t.Add([]string{name}, append([]table.Cell{w.highest()}, latencies...)...)
 	}
-	return render.Styled{Rows: rows}
+	return table.Styled{Table: t}
 }
 
-func (w Sweep) cell(rate int64, percentiles []string) string {
+func (w Sweep) cell(rate int64, percentiles []string) table.Cell {
 	i := slices.IndexFunc(w.Points, func(p zone.Point) bool { return p.Rate == rate })
 	if i < 0 {
-		return "-"
+		return table.Unknown()
 	}
 	p := w.Points[i]
-	text := listing.JoinFunc(percentiles, " / ", func(name string) string {
-		if v := swept.Named(name, p.Rows...); v.Known() {
-			return v.Relation() + figures.Milliseconds(v.Median())
-		}
-		return "-"
-	})
+	cell := table.Join(" / ", results.Map(percentiles, func(name string) table.Cell { return table.Cell{p.Latency(name).In(cellFormat)} })...)
 	switch {
 	case disturbed(p), p.Invalid() && p.Passes():
-		return text + " INVALID"
+		return cell.Then(" INVALID")
 	case p.Undecided != "":
-		return text + " undecided"
+		return cell.Then(" undecided")
 	case !p.Passes():
-		return text + " fails"
+		return cell.Then(" fails")
 	}
-	return text
+	return cell
 }
 
 // Notes say why each sweep's first bad rate fails, and what qualifies its figures. They read the records at that rate.

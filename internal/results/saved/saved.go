@@ -102,6 +102,8 @@ func Blocks(d render.Document, hide func(string) string) (all []Block) {
 			b.Code = texts([]string{string(block)})
 		case table.Table:
 			b.Figures = new(block.MapText(hide))
+		case table.Styled:
+			b.Figures = new(block.Table.MapText(hide))
 		case render.Table:
 			b.Table = results.Map(block, texts)
 		case render.Styled:

@@ -2,6 +2,7 @@ package table
 
 import (
 	"math"
+	"slices"
 	"strings"
 
 	"raftrig/internal/results"
@@ -14,10 +15,12 @@ type Unit string
 // The units.
 const (
 	Microseconds   Unit = "us"
+	Millis         Unit = "ms"
 	Seconds        Unit = "s"
 	PerSecond      Unit = "1/s"
 	Bytes          Unit = "B"
 	Megabytes      Unit = "MB"
+	Mebibytes      Unit = "MiB"
 	BytesPerSecond Unit = "B/s"
 	Cores          Unit = "cores"
 	Count          Unit = "count"
@@ -75,6 +78,11 @@ func (f Figure) Measure(runs ...*record.Run) Value { return f.With(f.Of(runs...)
 
 // With returns the figure with samples that were taken elsewhere, such as from CSV rows.
 func (f Figure) With(v results.Value) Value { return Value{Figure: f, Value: v} }
+
+// Samples returns the figure with exact samples in any order. It is unknown without any.
+func (f Figure) Samples(samples []float64) Value {
+	return f.With(results.Value{Samples: slices.Sorted(slices.Values(samples))})
+}
 
 // Number returns the figure with one exact sample. It is unknown for NaN.
 func (f Figure) Number(x float64) Value {

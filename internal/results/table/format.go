@@ -40,6 +40,7 @@ const (
 	TwoDigits    Notation = "2-digits"        // 0.25, 2.5, 1234
 	ThreeDigits  Notation = "3-digits"        // 0.25, 2.54, 1234, and a dash for 0
 	PaddedDigits Notation = "3-digits-padded" // 0.250, 2.54, 1234
+	Hundredths   Notation = "hundredths"      // 0.25, 2.54, 12.3, 1234.5
 	Amount       Notation = "amount"          // 0.25, 120, 1.2k: two significant digits, down to a thousandth
 
 	Rate      Notation = "rate"       // 12, 850, 12.3k
@@ -121,6 +122,8 @@ func (n Notation) write(x float64, decimals int) string {
 		return threeDigits(x)
 	case PaddedDigits:
 		return paddedDigits(x)
+	case Hundredths:
+		return hundredths(x)
 	case Amount:
 		return amount(x)
 	case Rate:
@@ -178,6 +181,13 @@ func paddedDigits(x float64) string {
 		return fixed(x, 0)
 	}
 	return fmt.Sprintf("%#.3g", x)
+}
+
+func hundredths(x float64) string {
+	if x >= 9.95 {
+		return fixed(x, 1)
+	}
+	return fixed(x, 2)
 }
 
 func amount(x float64) string {

@@ -127,3 +127,22 @@ func (c Cell) mapText(change func(string) string) (changed Cell) {
 	flush()
 	return changed
 }
+
+// Styled is a table with a layout of its own in text and Markdown. Like a render.Styled, it is no part of the CSV form.
+type Styled struct {
+	Table Table
+	// RightAligned counts the first columns, which are aligned to the right.
+	RightAligned int
+	// Prose means that the last column has sentences, which are wrapped within it.
+	Prose bool
+}
+
+func (s Styled) printed() render.Styled {
+	return render.Styled{Rows: s.Table.Print(), End: s.RightAligned, Prose: s.Prose}
+}
+
+// TextLines implements render.Block.
+func (s Styled) TextLines(width int) []string { return s.printed().TextLines(width) }
+
+// MarkdownLines implements render.Block.
+func (s Styled) MarkdownLines() []string { return s.printed().MarkdownLines() }

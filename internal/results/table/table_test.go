@@ -32,6 +32,8 @@ func TestNotations(t *testing.T) {
 		{Format{Notation: Amount, Per: 1 << 20}, 123 << 20, "120"},
 		{Format{Notation: Amount}, 1234, "1.2k"},
 		{Format{Notation: Amount}, 0.0004, "0"},
+		{Format{Notation: Hundredths}, 12.34, "12.3"},
+		{Format{Notation: Whole}, 2.5, "3"},
 		{Format{Notation: Rate}, 12_345, "12.3k"},
 		{Format{Notation: SmallRate}, 0.254, "0.25"},
 		{Format{Notation: ShortRate}, 12_545, "13k"},
