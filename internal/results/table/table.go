@@ -3,6 +3,7 @@ package table
 import (
 	"slices"
 	"strings"
+	"unicode"
 
 	"raftrig/internal/render"
 	"raftrig/internal/results"
@@ -108,13 +109,15 @@ func (t Table) MapText(change func(string) string) Table {
 	})}
 }
 
-// mapText joins neighboring texts first, so that change sees a name whole.
+// mapText joins neighboring texts first, so that change sees a name whole. It keeps mere punctuation,
+// because the slashes between values would be taken for a path.
 func (c Cell) mapText(change func(string) string) (changed Cell) {
 	var pending string
 	flush := func() {
-		if pending != "" {
-			changed, pending = changed.Then(change(pending)), ""
+		if strings.ContainsFunc(pending, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }) {
+			pending = change(pending)
 		}
+		changed, pending = changed.Then(pending), ""
 	}
 	for _, part := range c {
 		if text, isText := part.(Text); isText {

@@ -3,6 +3,7 @@ package commands
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -54,6 +55,17 @@ func TestResultIsSavedAsShown(t *testing.T) {
 				t.Fatalf("%s: runs %v, want %q", line, r.Runs, l.records)
 			}
 		}
+	}
+}
+
+// The slashes around an unknown part look like a path, which a saved result hides.
+func TestSavedTableKeepsItsSeparators(t *testing.T) {
+	l := sizingLab(t)
+	l.raftrig(sizingLine + "PRODUCTS=fast RATE=400 ONLY=healthy").expect(0)
+	r, _ := l.onlySaved()
+	got := fmt.Sprint(results.Map(r.Blocks, saved.Block.Printed))
+	if want := "[fast 0.1/-/0.1 "; !strings.Contains(got, want) {
+		t.Errorf("got the tables %s, want a row that begins with %s", got, want)
 	}
 }
 
