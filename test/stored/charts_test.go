@@ -13,7 +13,7 @@ import (
 func TestSavedResultsKeepTheirCharts(t *testing.T) {
 	for folder, wanted := range map[string][]string{
 		"groups":  {"<h1>Comparison: slow, fast", "Many Raft groups per node", "fast with 256 groups: at least 20k", "Dashed lines are libraries", "<td>256<td>26<td>276"},
-		"partial": {"Many Raft groups per node", "INVALID", "12 of 256 groups have no leader"},
+		"partial": {"Many Raft groups per node", ">INVALID<", "slow with 256 groups, idle: no leader"},
 		"sizing":  {"<h1>Sizing: slow, fast", "Latency and needs per node for 4k req/s", "limit 4", "estimate, with its range"},
 		"choose":  {"<h1>Highest rate: slow", "The search for the highest rate", "slow sustains 890/s"},
 	} {
