@@ -160,7 +160,7 @@ func (w Workspace) Products(ctx context.Context) ([]string, error) {
 
 var errNoHome = errors.New("raftrig's Makefiles were not found: run it in a checkout, or install it with make install and put raftrig on the PATH")
 
-// Build brings programs of bin/ up to date, such as "sweep". An installation has them
+// Build brings programs of bin/ up to date, such as "fleet". An installation has them
 // prebuilt.
 func (w Workspace) Build(ctx context.Context, s Streams, programs ...string) error {
 	if w.Installed() {

@@ -20,8 +20,8 @@ type precheck struct {
 	byMake    bool
 }
 
-// line checks the goals of a command line. With emulated,
-// the line runs again on other hosts, and is checked against those there.
+// line checks the goals of a command line. With emulated, the line runs again on other hosts,
+// and is checked against those there.
 func (c precheck) line(ctx context.Context, goals []goal, emulated bool) error {
 	if err := c.sizes(goals); err != nil {
 		return err
