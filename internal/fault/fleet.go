@@ -72,9 +72,6 @@ func (f *Fleet) call(ctx context.Context, method string, arg, answer any, late f
 		if errors.Is(call.Error, rpc.ErrShutdown) || errors.Is(call.Error, io.ErrUnexpectedEOF) {
 			return errors.New("fleet, which makes faults and starts clients, has ended")
 		}
-		if call.Error != nil && call.Error.Error() == ErrUnmet.Error() { // net/rpc reduces an error to its text
-			return ErrUnmet
-		}
 		return call.Error
 	case <-ctx.Done():
 		go func() {
@@ -98,7 +95,14 @@ func (f *Fleet) Lacks(ctx context.Context, kind Kind) string {
 // Begin is that of Maker.
 func (f *Fleet) Begin(ctx context.Context, fault Fault) (func(context.Context) error, error) {
 	var id int
-	undo := func(ctx context.Context) error { return f.call(ctx, "Undo", id, new(bool), func() {}) }
+	undo := func(ctx context.Context) error {
+		var unmet bool
+		err := f.call(ctx, "Undo", id, &unmet, func() {})
+		if err == nil && unmet {
+			return ErrUnmet
+		}
+		return err
+	}
 	if err := f.call(ctx, "Begin", fault, &id, func() { _ = undo(context.Background()) }); err != nil {
 		return nil, err
 	}
@@ -225,8 +229,9 @@ func (s *service) Begin(f Fault, id *int) error {
 	return nil
 }
 
-// Undo serves what Fleet.Begin returns. A second one has nothing to do.
-func (s *service) Undo(id int, _ *bool) error {
+// Undo serves what Fleet.Begin returns. A second one has nothing to do. ErrUnmet is its answer
+// and not its error, because net/rpc reduces an error to its text.
+func (s *service) Undo(id int, unmet *bool) error {
 	s.mu.Lock()
 	undo := s.held[id]
 	delete(s.held, id)
@@ -234,5 +239,10 @@ func (s *service) Undo(id int, _ *bool) error {
 	if undo == nil {
 		return nil
 	}
-	return undo(context.Background())
+	err := undo(context.Background())
+	if errors.Is(err, ErrUnmet) {
+		*unmet = true
+		return nil
+	}
+	return err
 }

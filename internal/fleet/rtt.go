@@ -96,7 +96,7 @@ func (f *Fleet) ping(ctx context.Context, from, to inventory.Node, pings int, in
 	r, err := f.do(ctx, from, wire.Request{Verb: "run", Command: wire.Command{Argv: argv, Env: []string{"LC_ALL=C"}}, Stdout: &out, Stderr: &complaint})
 	said := output.LastLine(complaint.Bytes())
 	switch {
-	case err != nil && strings.Contains(err.Error(), exec.ErrNotFound.Error()):
+	case errors.Is(err, exec.ErrNotFound):
 		return nil, 0, errors.New("ping is missing: install iputils-ping")
 	case err != nil:
 		return nil, 0, fmt.Errorf("ping to node %d: %w", to.ID, err)

@@ -97,12 +97,12 @@ func (r *Result) skip(name string, why error) {
 	if named, ok := errors.AsType[*fs.PathError](why); ok {
 		why = named.Err
 	}
-	r.Skipped = append(r.Skipped, Skipped{name, why.Error()})
+	r.Skipped = append(r.Skipped, Skipped{name, why.Error(), errors.Is(why, errEmpty)})
 }
 
 func (r *Result) nothingRead() error {
 	first := r.Skipped[0]
-	if first.Reason == errEmpty.Error() {
+	if first.empty {
 		first.Reason += ": servers log to their standard error, so save that with 2>&1"
 	}
 	if len(r.Skipped) > 1 {

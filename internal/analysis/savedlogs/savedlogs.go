@@ -68,6 +68,8 @@ type Log struct {
 type Skipped struct {
 	Name   string `json:"name"`
 	Reason string `json:"reason"`
+
+	empty bool
 }
 
 // Line stands for the lines of one template.

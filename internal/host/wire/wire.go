@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os/exec"
 	"sync"
 	"time"
 
@@ -142,6 +143,8 @@ type Reply struct {
 	Err     string        `json:"err,omitempty"`
 	Running *RunningError `json:"running,omitempty"`
 	Exit    *ExitError    `json:"exit,omitempty"`
+	// NotFound means that Err is an exec.ErrNotFound.
+	NotFound bool `json:"not_found,omitempty"`
 }
 
 // SetErr keeps an error with what callers tell errors apart by.
@@ -149,7 +152,7 @@ func (r *Reply) SetErr(err error) {
 	if err == nil {
 		return
 	}
-	r.Err = err.Error()
+	r.Err, r.NotFound = err.Error(), errors.Is(err, exec.ErrNotFound)
 	errors.As(err, &r.Running)
 	errors.As(err, &r.Exit)
 }
@@ -160,11 +163,19 @@ func (r *Reply) Failure() error {
 		return r.Running
 	case r.Exit != nil:
 		return r.Exit
+	case r.NotFound:
+		return notFoundError(r.Err)
 	case r.Err != "":
 		return errors.New(r.Err)
 	}
 	return nil
 }
+
+// notFoundError is the message of another host's exec.ErrNotFound.
+type notFoundError string
+
+func (e notFoundError) Error() string { return string(e) }
+func (notFoundError) Unwrap() error   { return exec.ErrNotFound }
 
 // FrameWriter writes frames of several goroutines.
 type FrameWriter struct {

@@ -2,9 +2,11 @@ package wire
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"os/exec"
 	"strings"
 	"testing"
 )
@@ -93,4 +95,18 @@ func FuzzRequest(f *testing.F) {
 			t.Fatal(c)
 		}
 	})
+}
+
+func TestMissingProgramKeepsItsKind(t *testing.T) {
+	for _, sent := range []error{&exec.Error{Name: "ping", Err: exec.ErrNotFound}, errors.New(exec.ErrNotFound.Error())} {
+		var reply, received Reply
+		reply.SetErr(sent)
+		line, err := json.Marshal(reply)
+		if err := errors.Join(err, json.Unmarshal(line, &received)); err != nil {
+			t.Fatal(err)
+		}
+		if got := received.Failure(); got.Error() != sent.Error() || errors.Is(got, exec.ErrNotFound) != errors.Is(sent, exec.ErrNotFound) {
+			t.Errorf("got %#v, want the message and kind of %#v", got, sent)
+		}
+	}
 }
