@@ -8,6 +8,7 @@ import (
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
+	"raftrig/internal/text/about"
 	"raftrig/rig"
 )
 
@@ -91,7 +92,7 @@ func (c precheck) sizes(goals []goal) error {
 			continue
 		}
 		if _, err := size.parse(v.Value); err != nil {
-			return exit.Usagef("%s: %v", v, err)
+			return about.Option(v.Name, exit.Usagef("%s: %v", v, err))
 		}
 	}
 	return nil
@@ -106,7 +107,7 @@ func (c precheck) command(ctx context.Context, g goal) (err error) {
 	case g.product == nil:
 	case g.command == "signal" && c.options.Has(option.SIG):
 		if _, err := fleet.ParseSignal(c.options.Text(option.SIG)); err != nil {
-			return exit.Usagef("SIG: %v", err)
+			return option.About(option.SIG, exit.Usagef("SIG: %v", err))
 		}
 	default:
 		if !c.byMake { // make knows more ways to a target
