@@ -23,9 +23,11 @@ import (
 // over, because the systems may have changed.
 type Journal struct {
 	Path string
-	// Keep marks the journal of a finished plan as complete, instead of removing it. Replay then reports that
-	// plan again instead of starting over, as a [Series] needs after an interruption.
-	Keep, Replay bool
+
+	// output is the CSV file of a [Sheet], or empty. The journal of a sheet is marked as complete instead of
+	// being removed. replay then reports that plan again, as a [Series] needs after an interruption.
+	output string
+	replay bool
 
 	log *logFile[journalEntry]
 }
@@ -48,29 +50,29 @@ type journalEntry struct {
 	Failure  string `json:"failure,omitempty"`
 }
 
-// open locks the journal, and returns the entries from which the plan resumes. It has none if the plan
-// starts anew. It refuses an unfinished plan with other settings, unless the user has abandoned that plan.
-func (j *Journal) open(settings []string, abandoned bool, notes io.Writer) (entries []journalEntry, err error) {
+// open locks the journal, and reports whether the plan resumes from it or starts anew. It refuses an
+// unfinished plan with other settings, unless that plan can give way.
+func (j *Journal) open(settings []string, notes io.Writer) (resumes bool, err error) {
 	if j.log, err = openLog[journalEntry](j.Path); err != nil {
-		return nil, exit.Usagef("%w", err)
+		return false, exit.Usagef("%w", err)
 	}
 	stored := j.log.stored
 	storedSettings, resumable := j.resumable(stored)
-	if resumable && !abandoned {
+	if resumable {
 		difference := differences(storedSettings, settings, notes)
 		if difference == "" {
-			return stored.entries, j.log.resume()
+			return true, nil
 		}
-		if stored.ending != incomplete {
-			return nil, otherPlan(j.Path, difference)
+		if !j.givesWay(stored) {
+			return false, otherPlan(j.Path, difference)
 		}
 	} else if len(stored.entries) > 0 && storedSettings == nil {
 		if err := j.keepOtherRelease(notes); err != nil {
-			return nil, err
+			return false, err
 		}
 	}
 	header := append([]string{journalFormat}, sealed(settings)...)
-	return nil, j.log.restart(strings.Join(header, "\n"))
+	return false, j.log.restart(strings.Join(header, "\n"))
 }
 
 // resumable returns the settings of a stored plan, and whether the same settings continue that plan.
@@ -80,8 +82,18 @@ func (j *Journal) resumable(stored logContents[journalEntry]) (settings []string
 	if lines[0] != journalFormat {
 		return nil, false
 	}
-	return lines[1:], len(stored.entries) > 0 && (stored.ending != complete || j.Replay)
+	// A user who deletes the CSV file wants to start over. The first entry precedes that file, so with a
+	// single entry a crash may be the reason.
+	abandoned := j.lacksOutput() && len(stored.entries) > 1
+	return lines[1:], !abandoned && (stored.ending != complete || j.replay)
 }
+
+// givesWay reports whether a plan with other settings may replace the stored one.
+func (j *Journal) givesWay(stored logContents[journalEntry]) bool {
+	return len(stored.entries) == 0 || stored.ending == incomplete || j.lacksOutput()
+}
+
+func (j *Journal) lacksOutput() bool { return j.output != "" && !exists(j.output) }
 
 // keepOtherRelease copies the journal to a free name, because it says which records belong together.
 func (j *Journal) keepOtherRelease(notes io.Writer) error {
@@ -94,6 +106,11 @@ func (j *Journal) keepOtherRelease(notes io.Writer) error {
 		return err
 	}
 	fmt.Fprintf(notes, "note: another release began this plan, so it starts again; the earlier records remain, and %s lists them\n", kept)
+	for _, e := range j.log.stored.entries {
+		if e.Violated {
+			fmt.Fprintf(notes, "warning: that plan has found a safety violation of %s (%s)\n", e.Subject, j.recordPath(e))
+		}
+	}
 	return nil
 }
 
@@ -158,14 +175,26 @@ func (j *Journal) add(r Result) error {
 // close ends the journal. retryable means that the same command could add results to the reported ones.
 func (j *Journal) close(reported, retryable bool) error {
 	switch {
-	case !reported:
+	case !reported, retryable && j.output != "": // the rows of a sheet stay resumable, so no other plan replaces it
 		return j.log.close()
 	case retryable:
 		return j.log.end(incomplete)
-	case j.Keep:
+	case j.output != "":
 		return j.log.end(complete)
 	}
 	return j.log.remove()
+}
+
+// abort ends the journal of a plan that could not begin. A journal that the plan has just started is removed,
+// so that the next command does not take the plan for begun.
+func (j *Journal) abort() error {
+	switch {
+	case j.log == nil:
+		return nil
+	case j.log.changed && j.log.stored.header == "":
+		return j.log.remove()
+	}
+	return j.log.close()
 }
 
 // freeName returns the first of stem.1, stem.2 and so on that no file has with any of the suffixes.

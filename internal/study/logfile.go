@@ -26,6 +26,8 @@ type logFile[Entry any] struct {
 	file *os.File
 	// stored is what the file had when it was opened.
 	stored logContents[Entry]
+	// changed is set by the first write. Until then the file keeps its ending.
+	changed bool
 }
 
 // logContents is a parsed [logFile].
@@ -125,13 +127,11 @@ func parseLog[Entry any](file *os.File) (logContents[Entry], error) {
 	return contents, nil
 }
 
-// restart empties the log, and gives it a new header.
+// restart empties a log that was just opened, and gives it a new header.
 func (l *logFile[Entry]) restart(header string) error {
-	return errors.Join(l.file.Truncate(0), l.writeLine(header))
+	l.stored = logContents[Entry]{}
+	return l.writeLine(header)
 }
-
-// resume prepares the log for further entries, by removing its ending or a torn last line.
-func (l *logFile[Entry]) resume() error { return l.file.Truncate(l.stored.size) }
 
 // add appends an entry, which is on disk when add returns.
 func (l *logFile[Entry]) add(entry Entry) error { return l.writeLine(entry) }
@@ -147,6 +147,10 @@ func (l *logFile[Entry]) close() error { return filelock.Close(l.file) }
 
 func (l *logFile[Entry]) writeLine(value any) error {
 	line, err := json.Marshal(value)
+	if err == nil && !l.changed { // an ending or a torn line makes room
+		err = l.file.Truncate(l.stored.size)
+		l.changed = err == nil
+	}
 	if err == nil {
 		_, err = l.file.Write(append(line, '\n'))
 	}

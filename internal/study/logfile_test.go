@@ -30,7 +30,7 @@ func TestLogResumesAfterItsLastWholeEntry(t *testing.T) {
 		if s := log.stored; s.header != "plan" || !slices.Equal(s.entries, []int{1, 2}) || s.ending != want {
 			t.Errorf("with %q: got %+v, want the entries 1 and 2 and the ending %q", tail, s, want)
 		}
-		if log.resume() != nil || log.add(4) != nil || log.close() != nil {
+		if log.add(4) != nil || log.close() != nil {
 			t.Fatal("the log was not continued")
 		}
 		if got, _ := os.ReadFile(path); string(got) != "\"plan\"\n1\n2\n4\n" {

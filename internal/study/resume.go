@@ -1,6 +1,7 @@
 package study
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"slices"
@@ -13,10 +14,7 @@ func (p *Plan) resume() error {
 	}
 	stored, err := p.storedRuns()
 	if err != nil {
-		if p.Journal.log != nil {
-			err = errors.Join(err, p.Journal.close(false, false))
-		}
-		return err
+		return errors.Join(err, p.Journal.abort())
 	}
 	p.open = true
 	for _, r := range stored {
@@ -29,21 +27,31 @@ func (p *Plan) resume() error {
 
 // storedRuns opens the journal, and makes the sheet agree with it.
 func (p *Plan) storedRuns() ([]Result, error) {
-	settings, abandoned := p.settings(), false
+	settings := p.settings()
 	if p.Sheet != nil {
-		settings, abandoned = p.Sheet.settings(settings), !exists(p.Sheet.CSV())
+		settings = p.Sheet.settings(settings)
 	}
-	entries, err := p.Journal.open(settings, abandoned, p.Progress)
+	resumes, err := p.Journal.open(settings, p.Progress)
 	if err != nil {
 		return nil, err
 	}
-	switch {
-	case p.Sheet == nil:
+	entries := p.Journal.log.stored.entries
+	if p.Sheet == nil {
 		return p.Journal.results(entries, p.Subjects, nil, p.Progress)
-	case entries == nil:
+	}
+	// Without an entry, any rows are an earlier plan's: the command has ended before it could rename them.
+	if !resumes || entries == nil && (exists(p.Sheet.CSV()) || !exists(p.Sheet.planPath())) {
 		return nil, p.Sheet.start(p.settings(), p.Progress)
 	}
-	return p.Sheet.resume(entries, p.Subjects, p.Progress)
+	stored, err := p.Sheet.resume(entries, p.Subjects, p.Progress)
+	if err != nil {
+		return nil, err
+	}
+	orphans, err := p.Sheet.orphans(p.Subjects[0], stored)
+	for _, r := range orphans {
+		err = cmp.Or(err, p.store(r))
+	}
+	return append(stored, orphans...), err
 }
 
 // store makes a new result last: first in the journal, from which the sheet can be repaired.
@@ -71,11 +79,11 @@ func (p *Plan) Close(shown bool) error {
 // Check refuses a sheet that holds another unfinished plan, as far as that is known before a cluster is
 // started. It writes nothing.
 func (p *Plan) Check() error {
-	if p.Sheet == nil || peekLog[journalEntry](p.Journal.Path).ending == incomplete {
+	if p.Sheet == nil {
 		return nil
 	}
 	stored, runs := p.Sheet.begun()
-	if runs == 0 {
+	if runs == 0 || p.Journal.lacksOutput() {
 		return nil
 	}
 	// Only the client knows which knobs it takes, so a setting that one side lacks is compared later.

@@ -24,11 +24,11 @@ func OpenSeries(path string) (*Series, error) {
 	if err != nil {
 		return nil, exit.Usagef("%w", err)
 	}
-	if journal.stored.header == header {
-		err = journal.resume()
-	} else if len(journal.stored.entries) == 0 {
+	switch {
+	case journal.stored.header == header:
+	case len(journal.stored.entries) == 0:
 		err = journal.restart(header)
-	} else {
+	default:
 		err = exit.Usagef("%s holds another plan: %s", path, otherName)
 	}
 	if err != nil {

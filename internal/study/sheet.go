@@ -59,9 +59,9 @@ func (c *Command) newSheet(s *Subject, schedule Schedule) (*Sheet, error) {
 	stem := filepath.Join(s.Engine.Out, c.Name())
 	sheet := &Sheet{
 		Schedule: schedule, Knobs: s.Knobs, product: s.Product, stem: stem, repeatOf: map[string]int{},
-		journal: &Journal{Path: stem + ".csv.journal", Keep: true, Replay: c.Options.On(option.RAFTRIG_REPLAY)},
+		journal: &Journal{Path: stem + ".csv.journal", output: stem + ".csv", replay: c.Options.On(option.RAFTRIG_REPLAY)},
 	}
-	if stored, runs := sheet.begun(); runs > 0 && sheet.Seed == 0 {
+	if stored, _ := sheet.begun(); sheet.Seed == 0 {
 		sheet.Seed, _ = strconv.ParseUint(option.Set{}.With(stored...).Text(option.SEED), 10, 64)
 	}
 	for sheet.Seed == 0 {
@@ -90,11 +90,10 @@ func (s *Sheet) RunsDone() int {
 	return runs
 }
 
-// begun returns the settings and the number of runs of the plan that the command would resume. It changes no
-// file. A user who deletes the CSV file of an unfinished plan wants to start over.
+// begun returns the settings and the number of runs of the plan that the command would resume. It changes no file.
 func (s *Sheet) begun() (settings []string, runs int) {
 	stored := peekLog[journalEntry](s.journal.Path)
-	if settings, ok := s.journal.resumable(stored); ok && exists(s.CSV()) {
+	if settings, ok := s.journal.resumable(stored); ok {
 		return settings, len(stored.entries)
 	}
 	return nil, 0
@@ -172,56 +171,6 @@ func (s *Sheet) archive(plan []byte, notes io.Writer) error {
 	}
 	return nil
 }
-
-// resume returns the results of the journal's entries, and gives the CSV file exactly their rows. The two
-// differ if a crash came between an entry and its row, or if a run must be made again. A row that no entry
-// accounts for is the user's, so the file is then refused.
-func (s *Sheet) resume(entries []journalEntry, subjects []*Subject, notes io.Writer) ([]Result, error) {
-	stored, err := ladder.ReadFigures(s.CSV())
-	if err != nil {
-		return nil, err
-	}
-	listed, substitutes := map[string]bool{}, map[string]ladder.Row{}
-	for _, e := range entries {
-		listed[recordName(e.Record)] = true
-	}
-	for _, row := range stored.Rows {
-		name := recordName(row.Record)
-		if !listed[name] {
-			slot := Slot{Rate: row.Offered, Repeat: row.Repeat}
-			return nil, exit.Usagef("%s:%d: %s is not in this plan; the file was not changed: %s", row.File, row.Line, slot.Kind(), otherName)
-		}
-		if s.RowsSuffice {
-			substitutes[name] = row
-		}
-	}
-	results, err := s.journal.results(entries, subjects, substitutes, notes)
-	sameRun := func(row ladder.Row, r Result) bool { return recordName(row.Record) == recordName(r.Row.Record) }
-	if err != nil || slices.EqualFunc(stored.Rows, results, sameRun) {
-		return results, err
-	}
-	return results, s.rewrite(results)
-}
-
-func (s *Sheet) rewrite(results []Result) error {
-	if len(results) == 0 {
-		return os.Remove(s.CSV())
-	}
-	// The file is replaced at once, because without it the plan would start over.
-	rewritten := s.CSV() + ".new"
-	if err := os.Remove(rewritten); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	for _, r := range results {
-		if err := ladder.Append(rewritten, s.row(r)); err != nil {
-			return err
-		}
-	}
-	return os.Rename(rewritten, s.CSV())
-}
-
-// recordName identifies a record in its folder, also after it has been compressed.
-func recordName(path string) string { return textfile.Stem(filepath.Base(path)) }
 
 // add appends the row of a run.
 func (s *Sheet) add(r Result) error { return ladder.Append(s.CSV(), s.row(r)) }

@@ -59,6 +59,10 @@ func TestInterruptedSeriesKeepsFinishedProducts(t *testing.T) {
 		{"slow", "b", "2 true", 1},
 		{"", "a", "0 true 0 true", 2},
 		{"", "a", "0 true 0 true", 4},
+		// A refused replay leaves the plan finished, so the next series measures the new build.
+		{"slow", "a", "0 true", 5},
+		{"", "b", "2 true 0 true", 6},
+		{"", "b", "0 true 0 true", 8},
 	} {
 		l.program = step.program
 		if got := faults(step.interruptAfter); got != step.want || len(l.made) != step.runs {

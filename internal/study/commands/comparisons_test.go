@@ -275,7 +275,7 @@ func TestPlanWithoutRunsBlocksNoOther(t *testing.T) {
 	})
 }
 
-// Two plans with one seed make the same runs in one folder, and neither takes the other's.
+// A record is recovered by its seed, but not from another plan that was given the same one.
 func TestPlansWithOneSeedStayApart(t *testing.T) {
 	e := example{newLab(t), option.ComparisonNamed("sweep")}
 	e.running = true

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -8,7 +9,9 @@ import (
 	"testing"
 
 	"raftrig/internal/option"
+	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
+	"raftrig/record"
 )
 
 // Its runs may come from another emulator or other defaults, so none of them is continued. None is lost either.
@@ -51,6 +54,8 @@ func interruptedSweep(t *testing.T) (example, string) {
 func TestSheetIsRepairedFromTheJournal(t *testing.T) {
 	e, rows := interruptedSweep(t)
 	lines := slices.Collect(strings.Lines(rows))
+	lines[1], lines[2] = lines[2], lines[1] // the user's order stays
+	rows = strings.Join(lines, "")
 	e.write(sweepCSV, strings.Join(lines[:len(lines)-1], "")) // as after a crash between the journal and the row
 	e.stopAfter(0).expect(exit.Interrupted, "6 runs, 3 done")
 	if got, _ := os.ReadFile(e.path(sweepCSV)); string(got) != rows {
@@ -62,7 +67,7 @@ func TestSheetKeepsTheUsersRows(t *testing.T) {
 	e, rows := interruptedSweep(t)
 	edited := strings.Replace(rows, filepath.Base(e.records[1]), "mine.json", 1)
 	e.write(sweepCSV, edited)
-	e.run().expect(exit.Usage, `x.csv:3: rate .* is not in this plan; the file was not changed`)
+	e.run().expect(exit.Usage, `x.csv:3: rate .* is not in this plan or appears twice; the file was not changed`)
 	if got, _ := os.ReadFile(e.path(sweepCSV)); string(got) != edited {
 		t.Errorf("got\n%s\nwant\n%s", got, edited)
 	}
@@ -94,4 +99,45 @@ func TestSweepResumesInAMovedFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.stopAfter(0, "OUT=moved").expect(exit.Interrupted, "6 runs, 3 done", "!does not count")
+}
+
+// The client of a killed command finishes its run, which may be the one that finds a violation.
+func TestRunOfAKilledCommandCounts(t *testing.T) {
+	for _, journaled := range []bool{false, true} {
+		e := example{newLab(t), &option.Comparison{Name: "faults"}}
+		e.edit = func(_ study.Job, run *record.Run) {
+			violate(run)
+			e.interrupt()
+		}
+		e.run()
+		e.write(sweepCSV+".journal", firstLines(e, sweepCSV+".journal", map[bool]int{false: 1, true: 2}[journaled]))
+		if err := os.Remove(e.path(sweepCSV)); err != nil {
+			t.Fatal(err)
+		}
+		e.edit = nil
+		e.run().expect(exit.Failure, "safety violation")
+		if len(e.made) != 1 {
+			t.Errorf("journaled %v: got the runs %q, want only the first", journaled, e.made)
+		}
+	}
+}
+
+func firstLines(e example, path string, n int) string {
+	text, _ := os.ReadFile(e.path(path))
+	return strings.Join(slices.Collect(strings.Lines(string(text)))[:n], "")
+}
+
+func TestFailedSweepStaysResumable(t *testing.T) {
+	e, _ := interruptedSweep(t)
+	e.before = func(string, study.Job) error { return errors.New("no node leads") }
+	e.run().expect(exit.Failure)
+	e.before = nil
+	e.run("READS=0.5").expect(exit.Usage, "holds another plan")
+	e.run().expect(0, "6 runs, 3 done")
+}
+
+func TestViolationOfAnotherReleaseIsNamed(t *testing.T) {
+	l := newLab(t)
+	l.write("results/compare/compare.journal", `"settings"`+"\n"+`{"product":"slow","record":"old/run.json","violated":true}`+"\n")
+	l.raftrig("compare PRODUCTS=slow RATE=500 ONLY=light").expect(0, `^warning: that plan has found a safety violation of slow \(old/run.json\)$`)
 }

@@ -168,6 +168,9 @@ func (s *faultRuns) Progress(last *study.Result) string {
 
 func (s *faultRuns) SoFar() [][]string {
 	runs := study.Records(s.Subject.Results)
+	if slices.Contains(runs, nil) {
+		return nil
+	}
 	return faultcost.SoFar(runs)
 }
 
@@ -176,7 +179,7 @@ func (s *faultRuns) Answer() string { return s.answer }
 
 func (s *faultRuns) Report() (render.Result, error) {
 	runs := study.Records(s.Subject.Results)
-	if runs == nil || s.Subject.Changed() {
+	if runs == nil || slices.Contains(runs, nil) || s.Subject.Changed() {
 		return nil, nil
 	}
 	if s.timelines != "" {
