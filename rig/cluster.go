@@ -99,18 +99,24 @@ func (c ownCluster) signal(ctx context.Context, s Streams) error {
 }
 
 // logLines is how many lines of each log are shown. A negative N shows all.
-func logLines(options option.Set) int {
-	lines, _ := strconv.Atoi(options.OrDefault(option.N)) // the option's row has checked it
-	return lines
+func logLines(options option.Set) (int, error) {
+	if err := options.Get(option.N).Err; err != nil { // only the environment's values are unchecked
+		return 0, UsageError{Err: option.About(option.N, err)}
+	}
+	return strconv.Atoi(options.OrDefault(option.N))
 }
 
 func (c ownCluster) logs(ctx context.Context, s Streams) error {
+	lines, err := logLines(c.options)
+	if err != nil {
+		return err
+	}
 	if !c.options.Has(option.NODES) {
-		if err := c.sidecar.logs(ctx, s, logLines(c.options)); err != nil {
+		if err := c.sidecar.logs(ctx, s, lines); err != nil {
 			return err
 		}
 	}
-	return c.selected().logs(ctx, s, logLines(c.options))
+	return c.selected().logs(ctx, s, lines)
 }
 
 // status prints the nodes' processes, and then what the nodes say about themselves.

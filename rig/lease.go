@@ -3,6 +3,7 @@ package rig
 import (
 	"context"
 	"fmt"
+	"os"
 	"sync/atomic"
 
 	"raftrig/internal/fleet/control"
@@ -17,8 +18,8 @@ type lease struct {
 }
 
 // takeLease returns when all hosts have accepted it.
-func (h hosts) takeLease(ctx context.Context, request control.LeaseRequest) (*lease, error) {
-	held, err := control.TakeLease(ctx, h.target(Streams{}), request)
+func (h hosts) takeLease(ctx context.Context, request control.LeaseRequest, lock *os.File) (*lease, error) {
+	held, err := control.TakeLease(ctx, h.target(Streams{}), request, lock)
 	switch {
 	case err == nil:
 		return &lease{held: held, product: h.product}, nil

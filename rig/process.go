@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"raftrig/internal/host/proc"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/system/envargs"
@@ -76,7 +78,8 @@ type command struct {
 	argv []string
 	dir  string
 	env  []string // beside this process's
-	// environ, if set, is the whole environment instead.
+	// environ, if set, is the whole environment instead. Such a program, a client, may outlive this
+	// process, so it does not inherit the locks and pipes of this process's caller either.
 	environ []string
 	// netns is the name of its network namespace, or "" for that of this process.
 	netns string
@@ -121,7 +124,13 @@ func (s Streams) runOnThread(ctx context.Context, c command) error {
 		if err := os.Chdir(c.dir); err != nil {
 			return err
 		}
+		if c.environ != nil {
+			_ = unix.CloseRange(3, ^uint(0), unix.CLOSE_RANGE_CLOEXEC) // at worst the program holds them longer
+		}
 		return interrupt.HandOver(func() error { return parent.Exec(path, c.argv, cmd.Environ()) })
+	}
+	if c.environ != nil {
+		proc.CloseInherited(cmd)
 	}
 	cmd.Stdout, cmd.Stderr = s.Stdout, s.Stderr
 	defer terminal.Relay(cmd)()

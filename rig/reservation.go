@@ -187,8 +187,7 @@ func (r reserver) lease(ctx context.Context, h hosts, held *reservation, folders
 		Remove:    folders,
 		Marker:    r.product.runFolder().path(frontendFile),
 		Pending:   r.file(),
-		Lock:      held.addresses,
-	})
+	}, held.addresses)
 }
 
 // hasRecord reports whether a temporary cluster was started and has not been cleaned up.

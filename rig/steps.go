@@ -92,7 +92,11 @@ func ofSidecar(method func(sidecar, context.Context, Streams) error) stepFunc {
 }
 
 func showSidecarLogs(ctx context.Context, s Streams, a assembly) error {
-	return a.cluster().sidecar.logs(ctx, s, logLines(a.described.options))
+	lines, err := logLines(a.described.options)
+	if err != nil {
+		return err
+	}
+	return a.cluster().sidecar.logs(ctx, s, lines)
 }
 
 // refuseUnknownOptions fails if the command line has an option that nothing would read.

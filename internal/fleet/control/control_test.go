@@ -238,14 +238,16 @@ func TestKilledPauseEnds(t *testing.T) {
 }
 
 func TestLeaseCleansUp(t *testing.T) {
-	target := newTarget(t, t.TempDir(), "p", "CLUSTER=1")
+	root := filepath.Join(t.TempDir(), "j\xf6rg") // not UTF-8
+	must(t, os.Mkdir(root, 0o755))
+	target := newTarget(t, root, "p", "CLUSTER=1")
 	path := func(name string) string { return filepath.Join(target.Root, name) }
 	for _, name := range []string{"data1", "marker", "pending"} {
 		must(t, os.WriteFile(path(name), []byte("x"), 0o644))
 	}
 	lease, err := TakeLease(t.Context(), target, LeaseRequest{
 		Remove: []string{"data{id}"}, AfterStop: []string{"touch", "stopped"}, Marker: path("marker"), Pending: path("pending"),
-	})
+	}, nil)
 	must(t, err)
 	// The node starts later, so it must not hold the lease's pipe open.
 	must(t, errors.Join(target.Start(t.Context(), idleServer), lease.Err()))

@@ -4,9 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
+	"encoding/gob"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"sync"
@@ -25,8 +24,6 @@ type LeaseRequest struct {
 	Marker string
 	// Pending is one that is emptied when all hosts have cleaned up.
 	Pending string
-	// Lock stays open until then, even if the caller is killed.
-	Lock *os.File `json:"-"`
 }
 
 // leaseInput is the first value on the standard input of fleet lease. Each further one is the ID
@@ -39,15 +36,17 @@ type leaseInput struct {
 // Lease ties a cluster to this process. A process of fleet holds it, and stops the nodes when
 // this one calls End or is killed. Each host does the same when it loses its ssh connection.
 type Lease struct {
-	input io.WriteCloser
-	ended chan struct{}
-	cause error // valid once ended is closed
+	input  io.Closer
+	values *gob.Encoder // of the input
+	ended  chan struct{}
+	cause  error // valid once ended is closed
 }
 
-// TakeLease returns when all hosts have accepted a lease on the target's cluster.
-func TakeLease(ctx context.Context, t Target, req LeaseRequest) (*Lease, error) {
+// TakeLease returns when all hosts have accepted a lease on the target's cluster. The lock, which may be
+// nil, stays open until they have cleaned up, even if the caller is killed.
+func TakeLease(ctx context.Context, t Target, req LeaseRequest, lock *os.File) (*Lease, error) {
 	cmd := t.watcher("lease")
-	cmd.ExtraFiles = []*os.File{req.Lock}
+	cmd.ExtraFiles = []*os.File{lock}
 	cmd.WaitDelay = time.Second // a shared ssh connection may keep its output open
 	// The holder prints a line when the hosts have accepted, and its failure on the standard error.
 	accepted, failure := make(chan struct{}), ""
@@ -67,8 +66,8 @@ func TakeLease(ctx context.Context, t Target, req LeaseRequest) (*Lease, error) 
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	l := &Lease{input: input, ended: make(chan struct{})}
-	_ = json.NewEncoder(input).Encode(leaseInput{t, req}) // it fails only if the holder has ended
+	l := &Lease{input: input, values: gob.NewEncoder(input), ended: make(chan struct{})}
+	_ = l.values.Encode(leaseInput{t.forWatcher(), req}) // it fails only if the holder has ended
 	go func() {
 		_ = cmd.Wait()
 		l.cause = errors.New(cmp.Or(failure, "fleet lease exited unexpectedly"))
@@ -88,7 +87,7 @@ func TakeLease(ctx context.Context, t Target, req LeaseRequest) (*Lease, error) 
 // Outlast keeps the nodes for a process that uses them, in case this one is killed. That process
 // can then end as after Ctrl-C, instead of waiting for the nodes and blaming them.
 func (l *Lease) Outlast(pid int) {
-	fmt.Fprintln(l.input, pid) // Err reports a lease that has ended
+	_ = l.values.Encode(pid) // Err reports a lease that has ended
 }
 
 // Err returns nil while the lease is held, and then why it has ended.

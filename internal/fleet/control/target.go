@@ -38,9 +38,9 @@ type Target struct {
 
 	// Env is what local nodes and programs inherit. It also has the options that override the
 	// inventory, such as NODE1 and CLUSTER.
-	Env proc.Environment `json:"-"`
+	Env proc.Environment
 	// Stdout receives what was done, and Stderr progress and hints. Either may be nil.
-	Stdout, Stderr io.Writer `json:"-"`
+	Stdout, Stderr io.Writer
 }
 
 // InventoryFile returns the file that names a root's hosts: that of the private fleet in which

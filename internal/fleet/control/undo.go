@@ -2,7 +2,7 @@ package control
 
 import (
 	"context"
-	"encoding/json"
+	"encoding/gob"
 	"io"
 	"os/exec"
 	"syscall"
@@ -31,17 +31,24 @@ func (t Target) watcher(subcommand string) *exec.Cmd {
 	return cmd
 }
 
+// forWatcher returns the target without what a watcher has of its own. The request is sent with gob,
+// because JSON would change a path that is not UTF-8.
+func (t Target) forWatcher() Target {
+	t.Env, t.Stdout, t.Stderr = proc.Environment{}, nil, nil
+	return t
+}
+
 // undoIfKilled has another process carry out the request if this one dies before it has called
 // dismiss. A request that works is not refused for lack of that precaution.
 func (t Target) undoIfKilled(req undoRequest) (dismiss func()) {
-	req.Target = t
+	req.Target = t.forWatcher()
 	cmd := t.watcher("undo")
 	proc.CloseInherited(cmd)
 	input, err := cmd.StdinPipe()
 	if err != nil || cmd.Start() != nil {
 		return func() {}
 	}
-	_ = json.NewEncoder(input).Encode(req)
+	_ = gob.NewEncoder(input).Encode(req)
 	return func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait() // only then does it close the input
@@ -51,7 +58,7 @@ func (t Target) undoIfKilled(req undoRequest) (dismiss func()) {
 // ServeUndo is fleet undo. It reads a request, and carries it out when the input ends.
 func ServeUndo(ctx context.Context, input io.Reader) error {
 	var req undoRequest
-	if err := json.NewDecoder(input).Decode(&req); err != nil {
+	if err := gob.NewDecoder(input).Decode(&req); err != nil {
 		return Usagef("undo: only raftrig runs this command")
 	}
 	_, _ = io.Copy(io.Discard, input)

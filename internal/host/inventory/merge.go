@@ -14,7 +14,8 @@ import (
 // lines follow endMark; files of earlier releases do not have that line.
 const (
 	DeployMark = "# Written by make deploy and make env, and removed by the next."
-	NetnsMark  = "# Network namespaces of this host; fleet netns down removes them and this file."
+	NetnsMark  = netnsStart + " raftrig destroy removes them and this file."
+	netnsStart = "# Network namespaces of this host;" // stored files name other commands after it
 	endMark    = "# Your own settings below this line are kept."
 )
 
@@ -29,7 +30,7 @@ var (
 func ownLines(text string) string {
 	text = envfile.Without(text, hostKeyRE.MatchString)
 	first, rest, _ := strings.Cut(text, "\n")
-	if first != DeployMark && first != NetnsMark {
+	if first != DeployMark && !strings.HasPrefix(first, netnsStart) {
 		return text
 	}
 	generated, own, marked := strings.Cut(rest, endMark+"\n")

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"net"
 	"net/netip"
-	"runtime"
 	"slices"
 
 	"github.com/prometheus/procfs"
@@ -21,25 +20,13 @@ type Listener struct {
 }
 
 // Listeners lists those of a network namespace (none: this one), which must have one of the addresses.
-func Listeners(netns string, addrs []netip.Addr) (all []Listener, err error) {
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		runtime.LockOSThread()
-		if netns == "" { // a thread that has entered another one must end
-			defer runtime.UnlockOSThread()
-		}
-		if err = EnterNetns(netns); err != nil {
-			return
-		}
+func Listeners(netns string, addrs []netip.Addr) ([]Listener, error) {
+	return InNetns(netns, func() ([]Listener, error) {
 		if !slices.ContainsFunc(addrs, isLocal) {
-			err = fmt.Errorf("%v is no address of this host", addrs)
-			return
+			return nil, fmt.Errorf("%v is no address of this host", addrs)
 		}
-		all, err = threadListeners()
-	}()
-	<-done
-	return all, err
+		return threadListeners()
+	})
 }
 
 func isLocal(addr netip.Addr) bool {
