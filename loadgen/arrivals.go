@@ -5,93 +5,119 @@ import (
 	"math/rand/v2"
 )
 
-// arrivals yields the instants of one lane, as offsets from the run's origin
-// in nanoseconds. Nothing that comes back from the system can move them.
+// arrivals yields the times at which one lane of an open loop sends BURST requests, in nanoseconds
+// from the run's origin. No reply and no delay of the system can move them, which is what prevents
+// coordinated omission.
 //
-// Uniform instants are t(k) = floor(k*BURST*1e9/RATE) for k = lane, lane+LANES,
-// ..., in integers and from one origin: a rounded interval added up would
-// drift. Poisson instants are the running sum of exponential gaps of mean
-// BURST*1e9/RATE; every lane walks the whole sequence and keeps its own
-// instants, so that LANES does not change what the system is offered.
+// The whole run has one sequence of arrivals, and the lanes take them in turn: lane i has arrivals
+// i, i+LANES and so on. LANES therefore does not change what the system is offered.
 //
-// If the rate changes, instant k is when the integral of the rate reaches k*BURST: the part
-// of a gap that extends past a segment's end is rescaled to the next segment's rate.
+// The rate is constant within a [segment], and always positive. Arrival k is when the integral of the
+// rate reaches k*BURST, so the part of a gap that extends past a segment's end is rescaled to the next rate.
 type arrivals struct {
 	lane, lanes int
-	first       bool
+	started     bool // next has been called
 
-	// The current rate lasts until end, and the segments follow it.
+	// rate, in requests per second, lasts until end. The last segment ends at never, so upcoming is
+	// not empty whenever an arrival reaches end.
 	rate, end int64
-	segments  []segment
-	gap       int64 // between two instants of the run, times the rate
+	upcoming  []segment
+	// gapTimesRate is BURST*1e9: the mean gap between two of the run's arrivals, times the rate.
+	gapTimesRate int64
 
-	// Uniform: t advances by whole each step, and by one more whenever the
-	// remainders add up to rate. That is exactly the floor in t(k).
-	t, whole, part, carry int64
+	uniform uniformArrivals
+	poisson poissonArrivals // in use if it has a random source
+}
 
-	// Poisson
-	rng  *rand.Rand
-	mean float64
-	sum  float64
+// uniformArrivals are at floor(k*BURST*1e9/RATE). Adding up a rounded gap would drift, so the time
+// is kept as an exact fraction: at + remainder/rate.
+type uniformArrivals struct {
+	at, remainder int64
+	// The gap between two of the lane's arrivals is step + stepRemainder/rate.
+	step, stepRemainder int64
+}
+
+// poissonArrivals are the running sum of exponentially distributed gaps.
+type poissonArrivals struct {
+	random      *rand.Rand
+	at, meanGap float64
 }
 
 func newArrivals(c Config, lane int) *arrivals {
-	s := &arrivals{lane: lane, lanes: c.Lanes, first: true, segments: c.segments(), gap: int64(c.Burst) * 1e9}
-	s.nextSegment()
+	a := &arrivals{lane: lane, lanes: c.Lanes, upcoming: c.segments(), gapTimesRate: int64(c.Burst) * 1e9}
+	a.enterNextSegment()
 	if c.Arrival == Poisson {
-		s.rng = rand.New(rand.NewPCG(c.Seed, 0))
-		return s
+		// All lanes have the same seed, because each walks the same sequence.
+		a.poisson.random = rand.New(rand.NewPCG(c.Seed, 0))
+		return a
 	}
-	at := s.gap * int64(lane)
-	s.t, s.carry = at/s.rate, at%s.rate
-	return s
+	first := a.gapTimesRate * int64(lane)
+	a.uniform.at, a.uniform.remainder = first/a.rate, first%a.rate
+	return a
 }
 
-func (s *arrivals) nextSegment() {
-	s.rate, s.end, s.segments = s.segments[0].rate, s.segments[0].end, s.segments[1:]
-	step := s.gap * int64(s.lanes)
-	s.whole, s.part, s.mean = step/s.rate, step%s.rate, float64(s.gap)/float64(s.rate)
+func (a *arrivals) enterNextSegment() {
+	a.rate, a.end = a.upcoming[0].rate, a.upcoming[0].end
+	a.upcoming = a.upcoming[1:]
+
+	laneGap := a.gapTimesRate * int64(a.lanes)
+	a.uniform.step, a.uniform.stepRemainder = laneGap/a.rate, laneGap%a.rate
+	a.poisson.meanGap = float64(a.gapTimesRate) / float64(a.rate)
 }
 
-// advance makes every coming change of the rate happen that many nanoseconds earlier.
-func (s *arrivals) advance(by int64) {
-	if s.end != never {
-		s.end -= by
+// shiftChangesEarlier moves every coming change of the rate by that many nanoseconds. The changes
+// belong to the measured window, so they move with it when the warm-up is shortened. Each lane has
+// its own copy of the segments.
+func (a *arrivals) shiftChangesEarlier(by int64) {
+	if a.end != never {
+		a.end -= by
 	}
-	advance(s.segments, by)
+	advance(a.upcoming, by)
 }
 
-// next instant of this lane.
-func (s *arrivals) next() int64 {
-	if s.rng != nil {
-		n := s.lanes
-		if s.first {
-			n, s.first = s.lane+1, false
-		}
-		for range n {
-			// 1-u is in (0, 1]: the logarithm is finite.
-			s.sum -= math.Log(1-s.rng.Float64()) * s.mean
-			for s.sum >= float64(s.end) {
-				from, rate := float64(s.end), float64(s.rate)
-				s.nextSegment()
-				s.sum = from + (s.sum-from)*rate/float64(s.rate)
-			}
-		}
-		return int64(s.sum)
+// next returns the time of the lane's next arrival.
+func (a *arrivals) next() int64 {
+	first := !a.started
+	a.started = true
+	if a.poisson.random != nil {
+		return a.nextPoisson(first)
 	}
-	if s.first {
-		s.first = false
-	} else {
-		s.t += s.whole
-		if s.carry += s.part; s.carry >= s.rate {
-			s.carry -= s.rate
-			s.t++
+	return a.nextUniform(first)
+}
+
+func (a *arrivals) nextUniform(first bool) int64 {
+	u := &a.uniform
+	if !first {
+		u.at += u.step
+		u.remainder += u.stepRemainder
+		if u.remainder >= a.rate {
+			u.remainder -= a.rate
+			u.at++
 		}
 	}
-	for s.t >= s.end {
-		from, excess := s.end, (s.t-s.end)*s.rate+s.carry
-		s.nextSegment()
-		s.t, s.carry = from+excess/s.rate, excess%s.rate
+	for u.at >= a.end {
+		// The time past the segment's end, times the rate, is the same at the next rate.
+		segmentEnd, overshoot := a.end, (u.at-a.end)*a.rate+u.remainder
+		a.enterNextSegment()
+		u.at, u.remainder = segmentEnd+overshoot/a.rate, overshoot%a.rate
 	}
-	return s.t
+	return u.at
+}
+
+func (a *arrivals) nextPoisson(first bool) int64 {
+	p := &a.poisson
+	gaps := a.lanes // the other lanes' arrivals are skipped
+	if first {
+		gaps = a.lane + 1
+	}
+	for range gaps {
+		// 1-Float64() is in (0, 1], so the logarithm is finite.
+		p.at -= math.Log(1-p.random.Float64()) * p.meanGap
+		for p.at >= float64(a.end) {
+			segmentEnd, formerRate := float64(a.end), float64(a.rate)
+			a.enterNextSegment()
+			p.at = segmentEnd + (p.at-segmentEnd)*formerRate/float64(a.rate)
+		}
+	}
+	return int64(p.at)
 }

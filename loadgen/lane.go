@@ -6,11 +6,12 @@ import "raftrig/record"
 // single goroutine: read the clock, send what is due, wait for replies until more is due.
 // Replies arrive through [lane.complete], which the client calls from within that loop.
 //
-// The lane itself only connects its parts, and each decision belongs to one of them.
+// The lane itself only connects its parts, and each decision belongs to one of them. All times
+// are nanoseconds of its monotonic clock.
 type lane struct {
 	number int
 	clock  Clock
-	halt   *halt
+	halt   *halt // shared by all lanes; stopping the run moves the ends of the window and the drain
 
 	schedule schedule     // when a request is sent: in an open or a closed loop
 	pacer    pacer        // how the time in between is spent: spinning or parked
@@ -18,7 +19,8 @@ type lane struct {
 	window   *window      // which requests are measured
 	sender   *sender      // what a request does, and its hand-over to the client
 	meter    *meter       // what became of each request
-	stalls   stallDetector
+
+	serverStalls stallDetector // reports times without any reply; the pacer detects the lane's own stalls
 
 	hooks laneHooks
 }
@@ -31,17 +33,17 @@ type laneHooks struct {
 	windowClosed func(hadOpened bool)
 }
 
-func newLane(cfg Config, number int, clock Clock, h *halt, p pacing) *lane {
+func newLane(cfg Config, number int, clock Clock, h *halt, paceSettings pacing) *lane {
 	window := newWindow(cfg, h)
 	requests := newOutstanding(cfg, number)
 	meter := newMeter(cfg, number, window)
 	sender := newSender(cfg, number, requests, meter)
 	l := &lane{
 		number: number, clock: clock, halt: h,
-		pacer: pacer{pacing: p}, requests: requests, window: window, sender: sender, meter: meter,
+		pacer: pacer{pacing: paceSettings}, requests: requests, window: window, sender: sender, meter: meter,
 	}
 	if cfg.Mode == Open {
-		l.schedule = newOpenSchedule(cfg, number, clock, window, requests, sender, meter, p)
+		l.schedule = newOpenSchedule(cfg, number, clock, window, requests, sender, meter, paceSettings)
 	} else {
 		l.schedule = newClosedSchedule(cfg, clock, window, requests, sender, meter)
 	}
@@ -65,10 +67,11 @@ func (l *lane) start(origin int64) {
 func (l *lane) generate() {
 	for {
 		now := l.tick()
-		end := l.window.end()
+		end := l.window.end() // earlier than planned if the run was stopped
 		if now >= end {
 			// A lane that lags still sends all that was scheduled within the window, or the
-			// requests with the worst latency would be missing from it.
+			// requests with the worst latency would be missing from it. That takes finite time,
+			// because the schedule drops what the client cannot take.
 			l.closeWindow()
 			if !l.schedule.hasDueBefore(end) {
 				return
@@ -81,22 +84,24 @@ func (l *lane) generate() {
 }
 
 // drain waits for the outstanding requests, closes the client, and counts the rest as unanswered.
-// It returns how long it has waited.
+// It returns the time from its start to its last reading of the clock.
 func (l *lane) drain() int64 {
-	l.meter.noReplyUntil(l.window.end())
+	l.meter.noReplyUntil(l.window.end()) // the window may end in an outage, which no reply has measured
 	began := l.clock.Now()
 	l.schedule.stop()
 	now := began
 	for l.requests.len() > 0 || l.meter.awaitsWatchEvents() {
 		now = l.tick()
-		deadline := l.window.drainEnd(began)
+		deadline := l.window.drainEnd(began) // a second Ctrl-C shortens it
 		if now >= deadline {
 			break
 		}
-		l.wait(now, l.schedule.sendQueued(now, deadline))
+		// Nothing new is scheduled, but requests of the window may still wait to be sent.
+		pause := l.schedule.sendQueued(now, deadline)
+		l.wait(now, pause)
 	}
 	if l.requests.len() > 0 {
-		l.meter.noReplyUntil(now)
+		l.meter.noReplyUntil(now) // that outage has outlasted the drain
 	}
 	l.window.finish()
 	l.sender.close(now)
@@ -107,8 +112,8 @@ func (l *lane) drain() int64 {
 // tick reads the clock, and handles what the passing of time alone brings about.
 func (l *lane) tick() (now int64) {
 	now = l.clock.Now()
-	l.pacer.thread.Tick(now)
-	if since, stalled := l.pacer.resume(now); stalled {
+	l.pacer.thread.Tick(now) // yields to the Go scheduler before that preempts the thread
+	if since, stalled := l.pacer.detectStall(now); stalled {
 		l.recordOwnStall(since, now)
 	}
 	if l.window.stage == warmingUp {
@@ -124,27 +129,28 @@ func (l *lane) tick() (now int64) {
 func (l *lane) wait(now int64, p pause) {
 	inFlight := l.requests.len()
 	wakeBy := l.window.secondEnd
-	if l.stalls.report != nil {
-		wakeBy = min(wakeBy, l.stalls.check(now, l.meter.lastReply, l.meter.service.longest(), inFlight))
+	if l.serverStalls.enabled() {
+		nextCheck := l.serverStalls.check(now, l.meter.lastReply, l.meter.service.longest(), inFlight)
+		wakeBy = min(wakeBy, nextCheck)
 	}
 	l.pacer.wait(l.sender.client, now, p, wakeBy, inFlight)
 }
 
-// complete is [Wiring.Complete].
+// complete takes the end of a request from the client, as [Wiring.Complete].
 func (l *lane) complete(id uint32, c Completion) {
-	s := l.requests.inFlight(id)
-	if s == nil {
+	request := l.requests.inFlight(id)
+	if request == nil { // the client has completed it twice, or was never given it
 		l.meter.clientViolation()
 		return
 	}
-	l.meter.completed(s, &c)
+	l.meter.completed(request, &c)
 	l.schedule.completed(id, c.Outcome, c.At)
 }
 
-// event is [Wiring.Event].
+// event records what the client has noticed, such as a new leader, as [Wiring.Event].
 func (l *lane) event(e record.Event) { l.meter.event(e, l.clock) }
 
-// fail is [Wiring.Fail].
+// fail stops all lanes after an error of the client, as [Wiring.Fail].
 func (l *lane) fail(err error) { l.halt.fail(l.clock.Now(), err) }
 
 // warmUp opens the measured window when the warm-up ends, which may be earlier than planned.
@@ -156,7 +162,7 @@ func (l *lane) warmUp(now int64) {
 	if !l.window.open(now) {
 		return
 	}
-	l.pacer.idleTime = 0
+	l.pacer.windowOpened()
 	l.meter.windowOpened(l.requests.len())
 	if l.hooks.windowOpened != nil {
 		l.hooks.windowOpened()
@@ -166,7 +172,7 @@ func (l *lane) warmUp(now int64) {
 // closeWindow ends the measured window, unless it has ended. Later replies add no throughput.
 func (l *lane) closeWindow() {
 	was := l.window.close()
-	if was >= draining {
+	if was != warmingUp && was != measuring {
 		return
 	}
 	if l.hooks.windowClosed != nil {
@@ -177,9 +183,10 @@ func (l *lane) closeWindow() {
 	}
 }
 
+// endSecond completes one entry of the per-second series, and begins the next.
 func (l *lane) endSecond(now int64) {
-	l.meter.rec.roll(l.window.enterSecond(now), int64(l.requests.len()))
-	l.stalls.newSecond()
+	l.meter.beginSecond(l.window.enterSecond(now), l.requests.len())
+	l.serverStalls.newSecond()
 	if l.hooks.secondEnded != nil {
 		l.hooks.secondEnded()
 	}
@@ -192,6 +199,7 @@ func (l *lane) recordOwnStall(since, now int64) {
 	if from >= to {
 		return
 	}
+	// The stall has delayed the replies to those that were in flight before it, and to those that are now.
 	inFlight := max(l.pacer.inFlight, l.requests.len())
 	l.meter.laneStalled(from, to, now, int64(inFlight), l.schedule.dueBetween(from, to))
 }

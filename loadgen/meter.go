@@ -293,6 +293,9 @@ func (m *meter) sizeIndex(s *slot) int { return slices.Index(m.sizes, pickSize(m
 // awaitsWatchEvents reports whether an acknowledged write has yet to reach its watcher.
 func (m *meter) awaitsWatchEvents() bool { return m.rec.verbs.awaited > 0 }
 
+// beginSecond completes the per-second series up to that second.
+func (m *meter) beginSecond(second, inFlight int) { m.rec.roll(second, int64(inFlight)) }
+
 // noReplyUntil keeps the longest time without a reply that ends after the warm-up. It includes
 // times in which nothing could be sent.
 func (m *meter) noReplyUntil(t int64) {

@@ -69,9 +69,12 @@ func (p *pacer) wait(client Client, now int64, pause pause, wakeBy int64, inFlig
 	}
 }
 
-// resume is called with each reading of the clock in the lane's loop. It reports whether the lane
+// windowOpened makes the idle time count from now on.
+func (p *pacer) windowOpened() { p.idleTime = 0 }
+
+// detectStall is called with each reading of the clock in the lane's loop. It reports whether the lane
 // has stalled before it, and since when.
-func (p *pacer) resume(now int64) (since int64, stalled bool) {
+func (p *pacer) detectStall(now int64) (since int64, stalled bool) {
 	since, p.expectedAt = p.expectedAt, now
 	if p.idleSince > 0 {
 		p.idleTime += now - p.idleSince

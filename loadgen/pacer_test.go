@@ -38,7 +38,7 @@ func TestParkedTimeIsNoStall(t *testing.T) {
 	for late, want := range map[int64]bool{awayAfter: false, awayAfter + 1: true} {
 		p := pacer{pacing: pacing{park: true}}
 		p.wait(new(waitSpy), 0, pause{until: second}, never, 1)
-		if since, stalled := p.resume(maxWait + late); stalled != want || since != maxWait {
+		if since, stalled := p.detectStall(maxWait + late); stalled != want || since != maxWait {
 			t.Errorf("%d ns late: got stalled=%t since %d, want %t since %d", late, stalled, since, want, maxWait)
 		}
 	}
@@ -52,8 +52,8 @@ func TestOnlyAFruitlessPollIsIdle(t *testing.T) {
 	}{{0, false, 30}, {1, false, 0}, {0, true, 0}} {
 		var p pacer
 		p.wait(&waitSpy{replies: x.replies}, 100, pause{until: second, afterSend: x.afterSend}, never, 1)
-		p.resume(130)
-		p.resume(200)
+		p.detectStall(130)
+		p.detectStall(200)
 		if p.idleTime != x.want {
 			t.Errorf("%d replies, afterSend=%t: got %d ns idle, want %d", x.replies, x.afterSend, p.idleTime, x.want)
 		}

@@ -152,7 +152,7 @@ func New(cfg Config, dial func(Wiring) (Client, error), opt Options) (*Rig, erro
 		r.lanes = append(r.lanes, l)
 		recs = append(recs, l.meter.rec)
 	}
-	r.lanes[0].stalls.report = opt.Stalled
+	r.lanes[0].serverStalls.report = opt.Stalled
 	r.threadShare, r.busy = make([]float64, len(recs)), make([]float64, len(recs))
 	r.coll = newCollector(cfg, recs, opt.Others)
 	return r, nil

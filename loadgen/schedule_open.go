@@ -225,5 +225,5 @@ func (o *openSchedule) dueBetween(from, to int64) int64 {
 
 func (o *openSchedule) advance(by int64) {
 	advance(o.rates, by)
-	o.arrivals.advance(by)
+	o.arrivals.shiftChangesEarlier(by)
 }

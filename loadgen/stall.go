@@ -20,6 +20,9 @@ type stallDetector struct {
 	count      int   // stalls in this second
 }
 
+// enabled reports whether anybody wants to hear of stalls.
+func (d *stallDetector) enabled() bool { return d.report != nil }
+
 // check reports the start or the end of a stall, and returns when one could start next.
 // The lane calls it before each wait, with the typical service time.
 func (d *stallDetector) check(now, lastReply, serviceTime int64, inFlight int) (next int64) {

@@ -38,7 +38,7 @@ func TestStallsAreReportedWhileTheyLast(t *testing.T) {
 		l := newTestLane(cfg, s, s)
 		s.l = l
 		var noticed, ended []int64
-		l.stalls.report = func(lasted time.Duration, over bool) {
+		l.serverStalls.report = func(lasted time.Duration, over bool) {
 			switch {
 			case s.now < l.window.from || s.now >= l.window.to:
 			case over:

@@ -19,7 +19,8 @@ type checkedRun struct {
 	result *loadgen.Result
 	// transcript can print the operations of a linearizability violation.
 	transcript safety.Transcript
-	// auditEvidence describes violated watch and lease guarantees. It is empty if there are none.
+	// auditEvidence describes what the product's own check of its watches and leases, the audit, has found
+	// violated. It is empty if there is nothing.
 	auditEvidence string
 	output        *output
 	console       *console
@@ -30,84 +31,95 @@ type checkedRun struct {
 // It cannot fail: what it cannot find out is recorded as not checked. ctx may have ended, because an
 // interrupted run is checked too.
 func (m *measuredRun) check(ctx context.Context) *checkedRun {
-	p, run := m.prepared, m.record
-	run.Cluster.Nodes = slices.Clone(run.Cluster.Nodes) // earlier partial records share them
+	prepared, run := m.prepared, m.record
+	run.Cluster.Nodes = slices.Clone(run.Cluster.Nodes) // the partial records that were saved during the run share this slice
 	m.recordEvents(ctx)
 	auditEvidence := m.checkCorrectness(ctx)
 	m.judge(ctx)
-	redact.Learned(run)
+	redact.Learned(run) // masks secrets, including those that the servers were given
 
-	conn := p.cluster.conn
+	conn := prepared.cluster.conn
 	return &checkedRun{
-		record: run, result: m.result, auditEvidence: auditEvidence, output: m.instruments.output, console: p.console,
-		transcript: safety.Transcript{Run: run, History: m.result.History, Config: p.knobs.Config, Levels: safety.Levels(conn.target.Product), Has: conn.can.Safety},
+		record: run, result: m.result, auditEvidence: auditEvidence, output: m.instruments.output, console: prepared.console,
+		transcript: safety.Transcript{Run: run, History: m.result.History, Config: prepared.knobs.Config, Levels: safety.Levels(conn.target.Product), Has: conn.can.Safety},
 	}
 }
 
-// recordEvents records what happened during the run.
+// recordEvents records what happened during the run. The script and the faults are nil in a run without
+// faults, and their methods allow that.
 func (m *measuredRun) recordEvents(ctx context.Context) {
-	p, in, run := m.prepared, m.instruments, m.record
-	k, conn := p.knobs, p.cluster.conn
+	prepared, instruments, run := m.prepared, m.instruments, m.record
+	knobs, conn := prepared.knobs, prepared.cluster.conn
 
-	in.probes.nodes.Finish(m.result.History)
-	describeKeys(m.result.History, k.WantPreload, conn.keyless())
-	in.probes.finishGroups(run, m.result.History)
-	recordGroups(run, in.window.status)
-	recordApply(run, in.window.status)
-	// This returns when all faults are undone, so the later steps see a healed cluster.
-	in.faults.record(ctx, run, m.result, k.Config)
-	if !p.script.injects() { // an injector records the exits itself
-		p.logs.recordExits(run)
+	// The history of operations gets the probes' requests, and what was known about the keys before the run.
+	instruments.probes.nodes.Finish(m.result.History)
+	describeKeys(m.result.History, knobs.WantPreload, conn.keyless())
+	instruments.probes.finishGroups(run, m.result.History)
+
+	// These compare the nodes' status at the opening of the window with that at its close.
+	recordGroups(run, instruments.window.status)
+	recordApply(run, instruments.window.status)
+
+	// The later steps need a healed cluster.
+	instruments.faults.awaitUndoAndRecord(ctx, run, m.result, knobs.Config)
+	if !prepared.script.injects() { // an injector records the exits itself
+		prepared.logs.recordExits(run)
 	}
-	in.signals.record(ctx, run, summary.Window(k.Window))
-	in.polls.record(run) // after the signals, whose last readings count as polls
-	recordMembers(ctx, run, conn, p.members, in.usage.addNode)
-	recordOtherWrites(ctx, run, conn, p.cluster.nodes)
-	run.Served = served.Of(run) // for readers that decode no histogram
+
+	// Signals are the servers' own metrics, and polls are requests for their Raft status. A product's last
+	// signals may include that status, so the signals come first.
+	instruments.signals.record(ctx, run, summary.Window(knobs.Window))
+	instruments.polls.record(run)
+	recordMembers(ctx, run, conn, prepared.members, instruments.usage.addNode) // a node that has joined counts towards the hosts' usage
+	recordOtherWrites(ctx, run, conn, prepared.cluster.nodes)                  // those of other clients of an existing cluster
+	// The percentiles of the answered requests alone are stored for readers that decode no histogram.
+	run.Served = served.Of(run)
 }
 
 // checkCorrectness checks safety and liveness, and returns the evidence of the product's audit.
 func (m *measuredRun) checkCorrectness(ctx context.Context) (auditEvidence string) {
-	p, in, run := m.prepared, m.instruments, m.record
-	k, conn := p.knobs, p.cluster.conn
+	prepared, instruments, run := m.prepared, m.instruments, m.record
+	knobs, conn := prepared.knobs, prepared.cluster.conn
 
-	safetyCheck := safetyCheck{
-		system: conn.cluster.System, nodes: cluster.Numbers(p.cluster.nodes), audit: in.audit, probe: in.probes.nodes,
-		options: safety.Options{Skip: k.SkipSafety, Inspect: k.Inspect, Members: conn.target.Roster.Members(), Levels: safety.Levels(conn.target.Product)},
+	checker := safetyCheck{
+		system: conn.cluster.System, nodes: cluster.Numbers(prepared.cluster.nodes), audit: instruments.audit, probe: instruments.probes.nodes,
+		options: safety.Options{Skip: knobs.SkipSafety, Inspect: knobs.Inspect, Members: conn.target.Roster.Members(), Levels: safety.Levels(conn.target.Product)},
 	}
-	auditEvidence = safetyCheck.check(ctx, run, m.result.History)
-	if run.Rig.Misconfigured {
+	auditEvidence = checker.check(ctx, run, m.result.History)
+	if run.Rig.Misconfigured { // the safety check has found that the client does not work as it declares
 		m.result.History = nil // checking it later would blame the servers for the client's mistake
 	}
-	remarkOnTerms(run, p.members.TermAnomalies())
-	in.usage.record(run) // the liveness check accuses no node on a busy host
-	if in.faults != nil {
-		checkLiveness(ctx, run, m.result, in.faults.runner, conn.cluster)
+	remarkOnTerms(run, prepared.members.TermAnomalies())
+	// The hosts' usage must precede the liveness check, which accuses no node on a busy host.
+	instruments.usage.record(run)
+	if instruments.faults != nil {
+		checkLiveness(ctx, run, m.result, instruments.faults.runner, conn.cluster)
 	}
 	return auditEvidence
 }
 
 // judge decides whether the figures can be trusted, and explains them.
 func (m *measuredRun) judge(ctx context.Context) {
-	p, in, run := m.prepared, m.instruments, m.record
-	k, conn := p.knobs, p.cluster.conn
+	prepared, instruments, run := m.prepared, m.instruments, m.record
+	knobs, conn := prepared.knobs, prepared.cluster.conn
 
-	p.emulation.record(run, len(conn.hosts))
-	p.cluster.compilers.judge(run, in.window.status, k.Warmup)
-	in.warmup.record(run, in.usage, p.cluster.nodes, in.window.status.closed)
-	judgeSLO(run, in.slo, m.result)
-	judgeValidity(run, k.Limits, summary.Window(k.Window))
-	attributeSLO(run)
-	// The verdict cannot see that a lane spins on a core for which the servers wait.
-	addNote(run, p.lanes.placement.Warning)
-	addNote(run, p.description.membershipNote)
+	prepared.emulation.record(run, len(conn.hosts))
+	prepared.cluster.compilers.judge(run, instruments.window.status, knobs.Warmup) // whether the JVMs' JIT compilers had finished
+	instruments.warmup.record(run, instruments.usage, prepared.cluster.nodes, instruments.window.status.closed)
+	judgeSLO(run, instruments.slo, m.result)
+	judgeValidity(run, knobs.Limits, summary.Window(knobs.Window))
+	attributeSLO(run) // a miss that the rig may have caused is not the product's
+	// The verdict cannot see that a thread of the load generator busy-waits on a core that the servers need.
+	addNote(run, prepared.lanes.placement.Warning)
+	addNote(run, prepared.description.membershipNote)
 	addNote(run, connectionQueueNote(run, conn.target.Product))
 	diagnose(run)
-	p.logs.quote(ctx, run, m.result.History, p.script != nil)
-	in.metrics.Finish(run)
+	hasFaults := prepared.script != nil
+	prepared.logs.quote(ctx, run, m.result.History, hasFaults) // adds notable lines of the servers' logs to the diagnosis
+	instruments.metrics.Finish(run)
 }
 
-// judgeValidity sets the verdict, and so replaces any earlier note.
+// judgeValidity sets the verdict. The steps before it write to other parts of the record, and only later ones add notes.
 func judgeValidity(run *record.Run, limits loadgen.Limits, window summary.Window) {
 	run.Verdict = loadgen.Judge(run, limits)
 	run.Verdict.Notes = append(run.Verdict.Notes, window.Notes(run)...)

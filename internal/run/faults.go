@@ -63,8 +63,8 @@ func (f *faults) observer(loading context.Context, load loadgen.Config, closeWin
 	}
 }
 
-// record waits until every fault is undone, and records what each has cost.
-func (f *faults) record(ctx context.Context, run *record.Run, result *loadgen.Result, load loadgen.Config) {
+// awaitUndoAndRecord waits until every fault is undone, and records what each has cost.
+func (f *faults) awaitUndoAndRecord(ctx context.Context, run *record.Run, result *loadgen.Result, load loadgen.Config) {
 	if f == nil {
 		return
 	}

@@ -45,9 +45,9 @@ func (c console) forJSON(options option.Set) console {
 	return c
 }
 
-// forCSV returns the console for one of the goals. If the timeline is among them and the command
+// reservingStdoutForCSV returns the console for one of the goals. If the timeline is among them and the command
 // line has FORMAT=csv, the standard output is reserved for CSV.
-func (c console) forCSV(options option.Set, goals []goal, this goal) console {
+func (c console) reservingStdoutForCSV(options option.Set, goals []goal, this goal) console {
 	isTimeline := func(g goal) bool { return g.command == "timeline" }
 	switch {
 	case options.For("timeline").Text(option.FORMAT) != "csv" || !slices.ContainsFunc(goals, isTimeline):

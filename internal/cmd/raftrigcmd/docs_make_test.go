@@ -44,7 +44,7 @@ func (v *validator) make(c doctest.Command) error {
 			}
 			dir, g.command = filepath.Join(dir, product), command
 		}
-		if ofFleet(g.command) { // in any folder
+		if isFleetCommand(g.command) { // in any folder
 			dir = v.root
 		}
 		if _, err = v.rule(dir, g.command); err == nil && dir != v.root {

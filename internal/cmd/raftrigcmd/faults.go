@@ -88,7 +88,7 @@ func (c faultCampaign) measure(ctx context.Context, series *study.Series) error 
 			return p.Do(ctx, each, "faults")
 		})
 		if isFailure(err) && ctx.Err() == nil {
-			err = rig.ExitError(c.out.status(ctx, err))
+			err = rig.ExitError(c.out.reportError(ctx, err))
 			c.out.say("faults: %s failed; see above", p.Name)
 			shown = false // perhaps before its table
 		}

@@ -28,5 +28,5 @@ func (g goal) writesEnv() bool {
 	return g.product == nil && slices.Contains([]string{"env", "deploy", "node-rtt"}, g.command)
 }
 
-// ofFleet reports whether a root command is also a target in a product's folder.
-func ofFleet(command string) bool { return option.Deploys(command) || command == "node-rtt" }
+// isFleetCommand reports whether a root command is also a target in a product's folder.
+func isFleetCommand(command string) bool { return option.Deploys(command) || command == "node-rtt" }

@@ -26,7 +26,7 @@ func Main() {
 	p := &program{out: newConsole(rig.Streams{Stdout: os.Stdout, Stderr: os.Stderr, Again: again, Last: true})}
 	err := p.run(ctx, os.Args[1:])
 	p.openScreen(nil, option.Set{}) // an early error is fitted and colored too
-	status := p.out.status(ctx, err)
+	status := p.out.reportError(ctx, err)
 	if p.closeScreen != nil {
 		p.closeScreen()
 	}

@@ -88,7 +88,7 @@ func (r recipe) parseGoals(products productOpener, own *rig.Product) []goal {
 				g.product, _ = products.open(name)
 			}
 		}
-		if ofFleet(g.command) {
+		if isFleetCommand(g.command) {
 			g.product = nil
 		}
 		goals = append(goals, g)
@@ -128,8 +128,8 @@ func (p *program) runRecipe(ctx context.Context, args []string) error {
 		return nil
 	case r.command == "help":
 		return p.helpForMake(ctx, r, options, this.product)
-	case r.goals == checkedByRaftrig && !ofFleet(r.command):
-		p.out = p.out.forJSON(options).forCSV(options, []goal{this}, this)
+	case r.goals == checkedByRaftrig && !isFleetCommand(r.command):
+		p.out = p.out.forJSON(options).reservingStdoutForCSV(options, []goal{this}, this)
 		return this.product.Step(ctx, p.out.Streams, r.command)
 	}
 	return p.runStep(ctx, r, options, this)
@@ -142,7 +142,7 @@ func (p *program) runStep(ctx context.Context, r recipe, typed option.Set, this 
 		parent.Follow() // a killed make passes no signal on
 	}
 	goals := r.parseGoals(p.products(), this.product)
-	if ofFleet(r.command) {
+	if isFleetCommand(r.command) {
 		this.product = nil
 	}
 	readers := goals

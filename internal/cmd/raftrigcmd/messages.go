@@ -39,8 +39,8 @@ func (m *messages) warn(warnings []string) {
 
 func (m *messages) printError(err error) { m.say("%s", m.origins.Locate(err)) }
 
-// status prints an error, unless a program has done so, and returns the exit status.
-func (m *messages) status(ctx context.Context, err error) int {
+// reportError prints an error, unless a program has done so, and returns the exit status.
+func (m *messages) reportError(ctx context.Context, err error) int {
 	switch {
 	case err == nil || errors.As(err, new(rig.ExitError)):
 	case errors.Is(err, context.Canceled), ctx.Err() != nil && errors.As(err, new(rig.UsageError)): // a check that was cut short

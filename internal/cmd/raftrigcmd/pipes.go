@@ -21,9 +21,9 @@ func outputClosed() bool {
 	}
 }
 
-// shielded hides a closed pipe from the programs that a goal runs, such as make and a
+// hidingClosedPipe hides a closed pipe from the programs that a goal runs, such as make and a
 // product's hooks, which SIGPIPE would kill.
-func shielded(s rig.Streams) rig.Streams {
+func hidingClosedPipe(s rig.Streams) rig.Streams {
 	stdout, stderr := pipeOf(s.Stdout), pipeOf(s.Stderr)
 	if stdout != nil {
 		s.Stdout = lossy{s.Stdout}

@@ -93,7 +93,7 @@ func despiteFailures(ctx context.Context, m *messages, products iter.Seq[*rig.Pr
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		status := m.status(ctx, err)
+		status := m.reportError(ctx, err)
 		if status != exit.OK && (worst == nil || isResult(worst) || status == exit.Failure) {
 			worst = rig.ExitError(status)
 		}

@@ -21,7 +21,7 @@ func TestFailureOutranksOtherProducts(t *testing.T) {
 				calls++
 				return rig.ExitError(statuses[calls-1])
 			})
-			if got := m.status(t.Context(), err); got != want || calls != len(statuses) {
+			if got := m.reportError(t.Context(), err); got != want || calls != len(statuses) {
 				t.Errorf("%v: status %d after %d products, want %d", statuses, got, calls, want)
 			}
 		}

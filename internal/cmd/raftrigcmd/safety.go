@@ -14,7 +14,7 @@ import (
 func checkSafety(ctx context.Context, out console, options option.Set, products []*rig.Product) error {
 	streams := out.aside()
 	streams.Stdout = out.Stderr // the parts' own results are progress
-	result, err := safetycheck.Run(ctx, products, streams, func(err error) int { return out.status(ctx, err) })
+	result, err := safetycheck.Run(ctx, products, streams, func(err error) int { return out.reportError(ctx, err) })
 	var note *quick.Note
 	if options.On(option.QUICK) {
 		note = quick.New("fewer faults miss rare bugs, and this script cannot find a stale read", "most steps of the script", "most power failures", "most of the search")

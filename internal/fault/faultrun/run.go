@@ -128,7 +128,7 @@ func New(o Options) *Run {
 	}
 	changer := &changer{
 		timeline: timeline, view: view, loss: loss, exits: exits, snapshots: snapshots, supervisor: supervisor,
-		cpu: cpu, disturb: poller.disturb, untimed: o.Untimed,
+		cpu: cpu, resetSteadyState: poller.disturb, untimed: o.Untimed,
 		tools: changeTools{loop: loop, status: status, hosts: hosts, requests: requests, limits: limits, roster: roster, membership: can.Membership, isCutOff: timeline.isCutOff},
 	}
 	timeout := &steadyTimeout{loop: loop, timeline: timeline, limits: limits, roster: roster, load: load, loss: loss, evidence: evidence, restarter: restarter, untimed: o.Untimed}

@@ -9,7 +9,7 @@ import (
 	"raftrig/record"
 )
 
-// Unit is that of a figure's samples. Its [Format] may print them in another.
+// Unit is the unit in which a figure's samples are stored. The figure's [Format] may print them in another.
 type Unit string
 
 // The units.
@@ -19,7 +19,7 @@ const (
 	Seconds        Unit = "s"
 	PerSecond      Unit = "1/s"
 	Bytes          Unit = "B"
-	Megabytes      Unit = "MB"
+	Megabytes      Unit = "MB" // of 1e6 bytes
 	Mebibytes      Unit = "MiB"
 	BytesPerSecond Unit = "B/s"
 	Cores          Unit = "cores"
@@ -37,16 +37,16 @@ const (
 	Higher Direction = "higher"
 )
 
-// Figure declares a quantity that runs measure. The tags are those of a saved result.
+// Figure declares a quantity that runs measure. The JSON tags say what a saved result keeps of it.
 type Figure struct {
-	// Key names it in JSON, and ends with its unit, as p99_us does.
+	// Key names the figure in JSON. By convention it ends with the unit, as p99_us does.
 	Key string `json:"key"`
-	// Heading is that of its column.
+	// Heading is the title of the figure's column.
 	Heading string    `json:"-"`
 	Unit    Unit      `json:"unit,omitempty"`
 	Format  Format    `json:"format"`
 	Better  Direction `json:"better,omitempty"`
-	// Of measures runs with equal settings. It is nil for a figure that an analysis computes, such as an estimate.
+	// Of takes the samples from repetitions of one run. It is nil for a figure that an analysis computes, such as an estimate.
 	Of func(runs ...*record.Run) results.Value `json:"-"`
 }
 
@@ -61,19 +61,21 @@ func PerRun(sampleOf func(*record.Run) (results.Sample, bool)) func(...*record.R
 	return func(runs ...*record.Run) results.Value { return results.Pool(runs, sampleOf) }
 }
 
-// Named returns the figure under another heading.
+// Named returns a copy of the figure under another heading.
 func (f Figure) Named(heading string) Figure {
 	f.Heading = heading
 	return f
 }
 
-// In returns the figure in another format.
+// In returns a copy of the figure in another format.
 func (f Figure) In(format Format) Figure {
 	f.Format = format
 	return f
 }
 
-// Measure returns the figure's value in runs with equal settings.
+// The following return a [Value], which is a figure together with its samples, a [results.Value].
+
+// Measure takes the samples from repetitions of one run. It requires Of.
 func (f Figure) Measure(runs ...*record.Run) Value { return f.With(f.Of(runs...)) }
 
 // With returns the figure with samples that were taken elsewhere, such as from CSV rows.
@@ -92,7 +94,7 @@ func (f Figure) Number(x float64) Value {
 	return f.With(results.Value{Samples: []float64{x}})
 }
 
-// Positive is Number for the figures that are 0 if they are unknown.
+// Positive is like Number, but also takes 0 to mean unknown, as the fields of a record do.
 func (f Figure) Positive(x float64) Value {
 	if x > 0 {
 		return f.Number(x)

@@ -10,23 +10,23 @@ import (
 	"raftrig/record"
 )
 
-// Part is one kind of run.
+// Part is one phase of the measurement of a cluster.
 type Part string
 
-// The parts, in the order in which a cluster gets them. Every product has had the same writes when
-// it restarts, and the ceiling, which may overwhelm it, comes last.
+// The parts, in the order in which a cluster gets them. Restart comes before Ceiling, so that every product
+// restarts with a log of the same size, and because Ceiling may overwhelm the cluster.
 const (
-	Idle     Part = "idle"
-	Active   Part = "active"
-	Failover Part = "failover"
-	Restart  Part = "restart"
-	Ceiling  Part = "ceiling"
+	Idle     Part = "idle"     // what the groups cost with almost no load
+	Active   Part = "active"   // latency and costs at a fixed rate, spread over the groups
+	Failover Part = "failover" // the outage after a node with leaders is killed
+	Restart  Part = "restart"  // the outage after all nodes restart
+	Ceiling  Part = "ceiling"  // the highest throughput, from a search over closed loops
 )
 
 // Parts lists them all.
 var Parts = []Part{Idle, Active, Failover, Restart, Ceiling}
 
-// IdleRate is the load of an idle run, in requests per second to one group. It shows that the cluster serves.
+// IdleRate is the load of an idle run, in requests per second. All go to a single group. It shows that the cluster serves.
 const IdleRate = 20
 
 // Class says whose code runs a product's groups. Only products of one class are listed together.
@@ -34,18 +34,19 @@ type Class string
 
 // The classes.
 const (
-	ByLibrary Class = "library"
-	ByAdapter Class = "adapter"
-	BySystem  Class = "system"
+	ByLibrary Class = "library" // the Raft library hosts many groups itself
+	ByAdapter Class = "adapter" // raftrig's adapter runs one instance of the library for each group
+	BySystem  Class = "system"  // a complete server, such as NATS
 )
 
-// Cell is what one cluster of a product with so many groups has shown.
+// Cell is what one cluster has shown: one product with one number of groups.
 type Cell struct {
 	Product string `json:"product"`
 	Version string `json:"version,omitempty"`
 	Groups  int    `json:"groups"`
 	Class   Class  `json:"class,omitempty"`
-	Design  string `json:"design,omitempty"`
+	// Design says in prose what the groups share, such as threads or a log.
+	Design string `json:"design,omitempty"`
 	// Figures has those that are known, by Figure.Key.
 	Figures map[string]results.Sample `json:"figures"`
 	// Failures say why a part has no run.
@@ -53,20 +54,24 @@ type Cell struct {
 }
 
 // CellOf takes the figures from the runs of one cluster. The caller names their parts, because the
-// record of an active run can equal that of an idle one.
+// record of an active run can equal that of an idle one. The caller also fills in Class, Design and Failures.
 func CellOf(product string, groups int, runs map[Part][]*record.Run) Cell {
 	c := Cell{Product: product, Groups: groups, Figures: map[string]results.Sample{}}
+	// Each part has a single run, except for Ceiling, whose best step is selected below.
 	byPart := map[Part]*record.Run{}
 	for _, part := range Parts {
 		for _, r := range runs[part] {
-			byPart[part], c.Version = r, cmp.Or(r.Cluster.Versions[r.Product], c.Version)
+			byPart[part] = r
+			c.Version = cmp.Or(r.Cluster.Versions[r.Product], c.Version)
 		}
 	}
-	limitedBy := limit.ByProduct
-	if closed := runs[Ceiling]; len(closed) > 0 {
-		var best int
-		best, limitedBy = results.Search(results.Map(closed, results.StepOf)).Best()
-		byPart[Ceiling] = closed[best]
+	// If the client or the host has limited the ceiling, the product could do more.
+	ceilingIsLowerBound := false
+	if steps := runs[Ceiling]; len(steps) > 0 {
+		search := results.Search(results.Map(steps, results.StepOf))
+		best, limitedBy := search.Best() // there always is one, if only an INVALID one
+		byPart[Ceiling] = steps[best]
+		ceilingIsLowerBound = limitedBy != limit.ByProduct
 	}
 	for _, f := range allFigures {
 		r := byPart[f.Part]
@@ -74,7 +79,7 @@ func CellOf(product string, groups int, runs map[Part][]*record.Run) Cell {
 			continue
 		}
 		if s, known := f.sample(r); known {
-			if f.Part == Ceiling && limitedBy != limit.ByProduct {
+			if f.Part == Ceiling && ceilingIsLowerBound {
 				s.Bound = results.AtLeast
 			}
 			c.Figures[f.Key] = s
@@ -98,7 +103,8 @@ func (s Set) at(groups int) Set {
 	return results.Where(s, func(c Cell) bool { return c.Groups == groups })
 }
 
-func (s Set) counts() []int {
+// groupCounts returns the numbers of groups, in ascending order.
+func (s Set) groupCounts() []int {
 	return slices.Compact(slices.Sorted(slices.Values(results.Map(s, func(c Cell) int { return c.Groups }))))
 }
 
@@ -112,16 +118,18 @@ func (s Set) samples(f Figure) (all []results.Sample) {
 	return all
 }
 
-// value pools a figure's VALID samples, or else all of them. It is a bound if any of them is.
+// value pools a figure's samples from the runs with the verdict VALID, or all samples if no run has it. The
+// value is only a lower or an upper bound if any of those samples is.
 func (s Set) value(f Figure) table.Value {
 	v, samples := table.Value{Figure: f.Figure}, s.samples(f)
-	valid := results.Where(samples, func(x results.Sample) bool { return x.Invalid == nil })
+	valid := results.Where(samples, func(x results.Sample) bool { return x.Invalid == nil }) // Invalid has the verdict's reasons
+	v.Invalid = len(valid) == 0 && len(samples) > 0
 	if len(valid) > 0 {
 		samples = valid
 	}
 	for _, x := range samples {
 		v.Add(x)
-		v.Bound, v.Invalid = cmp.Or(v.Bound, x.Bound), x.Invalid != nil
+		v.Bound = cmp.Or(v.Bound, x.Bound)
 	}
 	return v
 }

@@ -14,7 +14,7 @@ func (s Set) Chart(subtitle string, shown ...Figure) table.Chart {
 	}
 	c := table.Chart{
 		Kind: table.Lines, Title: "Many Raft groups per node", Subtitle: subtitle, Summary: s.Answer(),
-		X: table.Axis{Title: "Raft groups", Values: results.Map(s.counts(), func(groups int) float64 { return float64(groups) }), MarkValues: true},
+		X: table.Axis{Title: "Raft groups", Values: results.Map(s.groupCounts(), func(groups int) float64 { return float64(groups) }), MarkValues: true},
 	}
 	for _, f := range shown {
 		if len(s.samples(f)) > 0 {
@@ -31,7 +31,7 @@ func (s Set) Chart(subtitle string, shown ...Figure) table.Chart {
 // series is that of one product.
 func (s Set) series(f Figure) table.Series {
 	product := s[0].Product
-	return table.Series{Name: product, Product: product, Dashed: s[0].Class == ByAdapter, Points: results.Map(s.counts(), func(groups int) table.Point {
+	return table.Series{Name: product, Product: product, Dashed: s[0].Class == ByAdapter, Points: results.Map(s.groupCounts(), func(groups int) table.Point {
 		v := s.at(groups).value(f)
 		return table.Point{X: float64(groups), Value: v, Tip: table.Cell{table.Text(Name(product, groups) + ": "), inWords(v)}}
 	})}

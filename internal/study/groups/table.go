@@ -66,10 +66,10 @@ func (s Set) Tables(q *Question) (d render.Document) {
 		t := table.New([]string{"product", "groups"}, results.Map(shown, func(f Figure) table.Figure { return f.Figure })...)
 		for _, product := range members.products() {
 			own := members.of(product)
-			for _, groups := range own.counts() {
+			for _, groups := range own.groupCounts() {
 				t.Add([]string{product, strconv.Itoa(groups)}, results.Map(shown, own.at(groups).repeats)...)
 			}
-			if q == idleGroups && len(own.counts()) > 1 {
+			if q == idleGroups && len(own.groupCounts()) > 1 {
 				t.Add([]string{product, "each"}, results.Map(shown, own.perGroup)...)
 			}
 		}
@@ -96,7 +96,7 @@ func (s Set) repeats(f Figure) table.Cell {
 // slope is the growth of a figure per group, between the two largest counts that have it. The
 // smallest count may have another design, and fixed costs would hide in a mean.
 func (s Set) slope(f Figure) (perGroup float64, known bool) {
-	counts := results.Where(s.counts(), func(groups int) bool { return len(s.at(groups).samples(f)) > 0 })
+	counts := results.Where(s.groupCounts(), func(groups int) bool { return len(s.at(groups).samples(f)) > 0 })
 	if len(counts) < 2 {
 		return 0, false
 	}
@@ -156,7 +156,7 @@ func (s Set) caveats() (lines render.Notes) {
 
 // Answer is one sentence on the largest number of groups.
 func (s Set) Answer() string {
-	groups := slices.Max(append(s.counts(), 0))
+	groups := slices.Max(append(s.groupCounts(), 0))
 	var parts []string
 	for _, product := range s.products() {
 		var facts []string

@@ -19,13 +19,15 @@ type Description struct {
 	Product string
 	// Missing is what this host lacks to build the server, or empty.
 	Missing string
-	// Rules names the product's entry in linked.Rules, if it derives settings in Go.
+	// Rules names Go code in linked.Rules that derives some of the server's settings, such as braft's
+	// replication window from the round trip. It is empty for most products.
 	Rules string
-	// Profile and Version are the PROFILE and the server's release that the Makefile has chosen.
+	// Profile is the chosen set of server settings, stock or tuned. Version is the server's release.
 	Profile, Version string
-	// HTTP is set if the Makefile describes the server's HTTP API instead of having a client.
+	// HTTP is set if the Makefile describes the server's HTTP API, so that raftrig's generic HTTP client
+	// sends the load instead of a client of the product's own.
 	HTTP bool
-	// Tunable is the default of TRY.
+	// Tunable lists the settings and values that the command tune tries, unless the user gives TRY.
 	Tunable string
 	// FaultsRate is the rate of a run with faults in requests per second, or 0 for the usual one.
 	FaultsRate Parsed[int64]
@@ -36,22 +38,24 @@ type Description struct {
 	Client       Client
 	Sidecar      Sidecar
 	Groups       Groups
-	Targets      Targets
+	Targets      Targets // of make
 
 	// Options are those that the Makefile sets.
 	Options []option.Var
-	// Asked are the variables that rig_asked names on make's command line.
+	// Asked has the values of further variables of the Makefile, such as those that a configuration file
+	// uses as placeholders. The caller lists their names in rig_asked on make's command line.
 	Asked []option.Var
 
 	// Invalid reports the first variable with a malformed value, whose field is then zero. The
 	// description remains usable, so that such a mistake does not keep a cluster from being stopped.
 	Invalid error
 
-	// printed has the names of the fields that have a value.
+	// printed has the names of the fields for which make printed a value, which tells an unset field from a zero.
 	printed map[string]bool
 }
 
-// Parsed is a value for which zero is no substitute, so its reader needs the error too.
+// Parsed is a value with its own error. Zero is a valid value of such a field, so a malformed one must
+// not pass for zero.
 type Parsed[T any] struct {
 	Value T
 	Err   error
@@ -60,21 +64,23 @@ type Parsed[T any] struct {
 // Server says how a node is started and stopped.
 type Server struct {
 	// Command is as a shell writes it: assignments, and then the program with its arguments.
-	// SERVER_ENV.NAME and SERVER_WORKDIR are among the assignments, so that whatever looks for the
+	// Each SERVER_ENV.<name> and SERVER_WORKDIR are among the assignments, so that whatever looks for the
 	// data folder or an option in the command covers them too.
 	Command []string
-	// Env has SERVER_ENV.NAME and SERVER_WORKDIR as the Makefile writes them.
+	// Env has only those variables, under their names in the Makefile.
 	Env []string
-	// Unsplittable is the text of a SERVER_CMD that is not a list of words. Command is then nil.
+	// Unsplittable is the text of a SERVER_CMD that is not a list of words, as with an unclosed quote or a
+	// shell operator. Command is then nil, and a start is refused.
 	Unsplittable string
-	// ExpandedEarly is set if an HTTP server's SERVER_CMD is assigned with :=.
+	// ExpandedEarly is set if an HTTP server's SERVER_CMD is assigned with :=. make has then expanded it before
+	// $(SERVER_BIN) and $(data) were defined, so a start is refused.
 	ExpandedEarly bool
 
 	// Program is SERVER_BIN, and ProgramOption the option that replaces it, if there is one.
 	Program, ProgramOption string
 	// Files are copied to each node's host.
 	Files []string
-	// Data is a node's data folder, with fleet's placeholders.
+	// Data is a node's data folder, with placeholders such as {id} that are filled in for each node.
 	Data string
 	// FlagsMoveData is set if SERVER_FLAGS or the server's configuration names a data folder.
 	FlagsMoveData bool
@@ -91,7 +97,7 @@ type Server struct {
 	Durability      string
 	ElectionTimeout time.Duration
 	PreVote         *bool
-	// Cold is how long the servers are slow after their start.
+	// Cold is how long the servers are slow after their start, and so the least warm-up that they need.
 	Cold Parsed[time.Duration]
 
 	// StartFlags are further flags of "fleet start", and StartNote is printed at each start.
@@ -116,18 +122,20 @@ type SharedMemory struct{ FixedMiB, PerNodeMiB int }
 // MiB returns the demand of so many nodes on one host.
 func (m SharedMemory) MiB(nodes int) int { return m.FixedMiB + nodes*m.PerNodeMiB }
 
-// Config is about the servers' configuration file. Only built-in products have more than the File.
+// Config is about the servers' configuration file. Only the products that come with raftrig have more
+// than the File.
 type Config struct {
 	// File is SERVER_CONFIG as written.
 	File string
-	// Data is the value of {data}, if that is not Server.Data.
+	// Data replaces {data} in the file. It is empty if Server.Data does.
 	Data string
-	// Replaces lists the options that reach the servers only as placeholders of the file. Each
-	// entry has an option's name, followed by any other placeholder that carries its value.
+	// Replaces lists the options whose effect the file takes over: they do nothing unless the file has a
+	// placeholder for them. An entry has the option's name, and then any other placeholder with its value,
+	// as in {"ELECTION_TIMEOUT", "ELECTION_MS"}.
 	Replaces [][]string
-	// Folders are the YAML keys whose values must be in {data}. The first is required.
+	// Folders are the YAML keys whose values must lie in the node's data folder. The file must have the first.
 	Folders []string
-	// Entries are the further keys that the client reads.
+	// Entries are the file's further keys whose values the client needs.
 	Entries []string
 }
 
@@ -136,10 +144,12 @@ type Client struct {
 	Program string
 	// Files are copied to the client's host.
 	Files []string
-	// Flags are the product's own. ClusterFlags has them too, after the cluster's addresses and topology.
+	// Flags are the product's own flags for its client. ClusterFlags is the complete list: the flags for
+	// the cluster's addresses and topology, and then Flags.
 	Flags, ClusterFlags []string
 	// Form is the client's command that forms a cluster of started nodes. It is nil if they do so themselves.
-	Form   []string
+	Form []string
+	// Window lets the client tell when the load has filled the leader's replication window.
 	Window Window
 }
 
@@ -184,8 +194,10 @@ type Groups struct {
 // TakesConfig reports whether the servers are given the file that SERVER_CONFIG names.
 func (d *Description) TakesConfig() bool { return d.Server.Mentions("{config}") }
 
-// Unmodified reports whether the server was not written for raftrig. The Makefile of any other
-// may have its own meaning for the variables that describe such a server.
+// Unmodified reports whether the server is a third party's program that knows nothing of raftrig. Only
+// then are variables such as SERVER_PROGRAM checked, because another Makefile may use those names for
+// something else. The evidence is any declaration that exists for such servers: an HTTP API, a list of
+// durabilities, a configuration file or a data folder as a placeholder.
 func (d *Description) Unmodified() bool {
 	return d.HTTP || d.Capabilities.Durabilities != nil || d.TakesConfig() || d.Server.Mentions("{data}")
 }
