@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/text/secret"
 	"raftrig/record"
 )
 
@@ -88,6 +89,19 @@ func TestEveryKnobIsRecorded(t *testing.T) {
 	for o := range rows {
 		if o.Group == Load && IsKnob(o.Name) && o.Scope == 0 && !In(o.Name, append(incidental, unscoped...)...) {
 			t.Errorf("%s has no scope, want a row in the variations of record/knobs.go", o.Name)
+		}
+	}
+}
+
+// A name such as HOT_KEY would pass for that of a secret. Its value would be masked in CSV files, whose
+// rows would then differ from the records of the same runs.
+func TestNoKnobPassesForASecret(t *testing.T) {
+	for o := range rows {
+		if o.Scope == 0 {
+			continue
+		}
+		if got := secret.Setting(strings.ToLower(o.Name), "0.3"); got != "0.3" {
+			t.Errorf("%s=0.3 is shown as %s, want a name that no secret has", o.Name, got)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/report/summary"
 	"raftrig/internal/text/display"
+	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
 
@@ -58,7 +59,7 @@ func Failover(r Result) string {
 // Describe formats the result of a run as a line.
 func Describe(row ladder.Row) string {
 	text := fmt.Sprintf("%-7s achieved %.1f/s, p50 %s, p99 %s", row.Load(), row.Achieved, swept.Text(50, row), swept.Text(99, row))
-	if row.Mode == "open" {
+	if row.Mode == record.OpenLoop {
 		text += fmt.Sprintf(", drops %s, lag p99 %s", zone.Percent(row.DropShare()), display.Latency(row.LagP99US))
 	}
 	if served := swept.Served(row); served != "" {
