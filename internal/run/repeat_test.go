@@ -157,7 +157,7 @@ func TestRepeatKeepsEverySetting(t *testing.T) {
 	}
 	for _, o := range slices.Concat(option.Load.Options, option.Server.Options, option.Conditions.Options, option.Fleet.Options) {
 		if !seen[o.Name] && (o.AppliesTo("up") || o.AppliesTo("client")) && !slices.Contains(notSettings, o.Name) {
-			t.Errorf("no command repeats %s: declare it in record/settings.go and add it to samples, or list it in notSettings", o.Name)
+			t.Errorf("no command repeats %s: declare it in record/knobs.go and add it to samples, or list it in notSettings", o.Name)
 		}
 	}
 	for field := range reflect.TypeFor[record.Knobs]().Fields() {
