@@ -147,6 +147,9 @@ func (d *Product) document() render.Document {
 	if len(d.all) > 0 && d.all[0].Cluster.SyncsInMemory {
 		head += " to memory"
 	}
+	if len(d.all) > 0 {
+		head = strings.Join(append([]string{head}, d.all[0].Variations()...), ", ")
+	}
 	if d.TimeS > 0 {
 		head += fmt.Sprintf(", election timeout T = %gs", d.TimeS)
 	}
