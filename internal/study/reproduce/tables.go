@@ -9,6 +9,7 @@ import (
 
 	"raftrig/internal/analysis/swept"
 	"raftrig/internal/analysis/zone"
+	"raftrig/internal/option"
 	"raftrig/internal/results"
 	"raftrig/internal/results/table"
 	"raftrig/internal/study"
@@ -150,7 +151,7 @@ func (s *Study) closedTable() section {
 }
 
 func (s *Study) burstTable() section {
-	t := newSection("Burst comparison", "product", "offered", "BURST", "p50", "p99", "verdict")
+	t := newSection("Burst comparison", "product", "offered", option.BURST.String(), "p50", "p99", "verdict")
 	for _, p := range s.products {
 		for _, x := range p.finished(partBurst) {
 			r, was := p.results[x], p.ref.figuresOf(x)
