@@ -9,6 +9,8 @@
 //  3. Package table joins the value to the figure's key, unit and format, in the cell of a table or the point of a chart.
 //  4. Package render prints the table, and package saved stores it with its charts for the report page.
 //
+// A command declares the figures that only it has. Those that all commands show of a run are listed in table.Further.
+//
 // A [Value] is the median of its samples. It is exact, a bound, or unknown if it has no samples.
 // docs/runs.md says when it is a bound. Only exact values from warm runs are ranked.
 //

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"raftrig/internal/hdr"
@@ -28,6 +29,14 @@ func SLOPercentiles(r *record.Run) []SLOPercentile {
 // String returns the name that it has in an SLO, such as write.p99.5.
 func (s SLOPercentile) String() string {
 	return strings.TrimPrefix(fmt.Sprintf("%s.p%g", s.Of, s.Rank), ".")
+}
+
+// ParseSLOPercentile is the inverse of [SLOPercentile.String]. It reports whether the text is such a name.
+func ParseSLOPercentile(name string) (SLOPercentile, bool) {
+	of, digits, _ := strings.CutLast(name, "p")
+	rank, err := strconv.ParseFloat(digits, 64)
+	s := SLOPercentile{strings.TrimSuffix(of, "."), rank}
+	return s, err == nil && s.String() == name
 }
 
 // Latency is [Latency] for this percentile.

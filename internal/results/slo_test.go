@@ -27,3 +27,11 @@ func TestHistogramGivesTheListedPercentiles(t *testing.T) {
 		}
 	}
 }
+
+func TestParseSLOPercentile(t *testing.T) {
+	for name, want := range map[string]bool{"p99": true, "write.p99.5": true, "append.p50": true, "": false, "p": false, "writep99": false, "99": false} {
+		if p, got := ParseSLOPercentile(name); got != want || got && p.String() != name {
+			t.Errorf("%q: got %v, %v, want %v", name, p, got, want)
+		}
+	}
+}

@@ -1,7 +1,9 @@
 package study
 
 import (
+	"raftrig/internal/analysis/swept"
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/sweep/ladder"
 )
 
@@ -26,6 +28,8 @@ type Brief struct {
 	// These leave out the unacknowledged requests, and are absent if there were none.
 	ServedP50US float64 `json:"served_p50_us,omitempty"`
 	ServedP99US float64 `json:"served_p99_us,omitempty"`
+	// Further has the figures of table.Further.
+	Further table.Values `json:"further,omitempty"`
 }
 
 // BriefOf summarizes a run.
@@ -35,6 +39,7 @@ func BriefOf(row ladder.Row) Brief {
 		P50US: results.Optional(row.P50US), P99US: results.Optional(row.P99US),
 		Bounds: row.Bounds, Dropped: row.Dropped, SLO: row.SLO, Valid: row.Invalid() == nil, Cold: row.Cold(), Reasons: row.Invalid(), Record: row.Record,
 		Version: row.Settings["version"], Voters: votersOf(row.Settings), ServedP50US: row.ServedP50US, ServedP99US: row.ServedP99US,
+		Further: swept.MeasureFurther(row),
 	}
 	if row.Line > 0 { // a CSV file names it from its own folder
 		b.Record = row.RecordPath()

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"raftrig/internal/render/cell"
+	figure "raftrig/internal/results/table"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/text/textfile"
 	"raftrig/record"
@@ -55,8 +56,13 @@ func parseLadder(path string, text []byte) (Ladder, error) {
 			numeric = append(numeric, c.name)
 		}
 	}
+	further := figure.Further(nil)
+	for _, f := range further {
+		value, _ := furtherColumns(f)
+		numeric = append(numeric, value)
+	}
 	numeric = slices.DeleteFunc(numeric, func(name string) bool { _, ok := t.columns[name]; return !ok })
-	p := &rowParser{table: t, spellings: map[[2]string]string{}}
+	p := &rowParser{table: t, further: further, spellings: map[[2]string]string{}}
 	p.targets = p.current.columns()
 	n := 0
 	err = t.each(func(_ int, fields []string) error {
@@ -97,6 +103,8 @@ func parseLadder(path string, text []byte) (Ladder, error) {
 type rowParser struct {
 	*table
 	notation notation
+	// further are the further figures that have columns of their own.
+	further []figure.Figure
 	// spellings has, per column, the first of the texts that look the same.
 	spellings map[[2]string]string
 	// shared has the settings by their cells, in a file above planRows. key is its buffer.
@@ -133,7 +141,7 @@ func (p *rowParser) row(fields []string) (Row, error) {
 	}
 	row.Verdict = secret.Hide(row.Verdict) // it may quote a log
 	row.Settings, row.JIT, row.Bounds = p.settings(), p.keywords("jit"), p.keywords("bounds")
-	row.sloCells = p.sloCells()
+	row.optional = optionalCellsOf(p.sloCells(), p.furtherCells(p.further))
 	if us := p.real("served_p50_us"); us > 0 {
 		row.ServedP50US = us
 	}

@@ -13,6 +13,7 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/served"
+	figure "raftrig/internal/results/table"
 	"raftrig/record"
 )
 
@@ -133,8 +134,9 @@ func FromRun(run *record.Run) Row {
 		row.ClientCPUUS = math.Round(us*1e3) / 1e3
 	}
 	if o := run.Objective(); o != nil {
-		row.SLO, row.sloCells = o.Word(), sloCellsOf(run)
+		row.SLO = o.Word()
 	}
+	row.optional = optionalCellsOf(sloCellsOf(run), furtherCellsOf(figure.Further(nil), run))
 	for _, rank := range latencyRanks {
 		if v := results.Latency(rank, run); v.Bound != results.Exact {
 			row.Bounds = strings.TrimPrefix(row.Bounds+"; "+v.Label(rank), "; ")

@@ -57,8 +57,8 @@ type Row struct {
 	SyncsPerWrite, ClientCPUUS float64
 	// SLO is met, missed or not decided; empty when there was none.
 	SLO string
-	// sloCells has the measured percentiles of the SLO, or is nil.
-	sloCells *sloCells
+	// optional has the further figures, or is nil.
+	optional *optionalCells
 	// Verdict is empty when nobody judged the run, VALID, or INVALID with the
 	// codes of its reasons behind.
 	Verdict string

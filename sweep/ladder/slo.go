@@ -12,8 +12,10 @@ import (
 // sloCells are the columns slo_percentile, slo_us, slo_bounds and slo_confounder.
 type sloCells struct{ percentiles, us, bounds, confounder string }
 
-// sloCellsOf returns nil unless the run's SLO bounds a percentile or has a confounder.
-func sloCellsOf(run *record.Run) *sloCells {
+func sloCellsOf(run *record.Run) sloCells {
+	if run.SLO == nil {
+		return sloCells{}
+	}
 	var names, values, bounds []string
 	for _, s := range results.SLOPercentiles(run) {
 		v, text := s.Latency(run), ""
@@ -25,40 +27,42 @@ func sloCellsOf(run *record.Run) *sloCells {
 			bounds = append(bounds, s.String()+" "+string(v.Bound))
 		}
 	}
-	if names == nil && run.SLO.Confounder == "" {
-		return nil
-	}
 	join := func(texts []string) string { return strings.TrimSpace(strings.Join(texts, "; ")) }
-	return &sloCells{join(names), join(values), join(bounds), string(run.SLO.Confounder)}
+	return sloCells{join(names), join(values), join(bounds), string(run.SLO.Confounder)}
 }
 
 func splitCell(text string) []string { return results.Map(strings.Split(text, ";"), strings.TrimSpace) }
 
-// SLOPercentiles names the percentiles that the run's SLO bounds, such as write.p99.5.
-func (r Row) SLOPercentiles() []string {
-	if r.sloCells == nil || r.sloCells.percentiles == "" {
+// sloNames names the percentiles that the run's SLO bounds, such as write.p99.5.
+func (r Row) sloNames() []string {
+	if r.cells().slo.percentiles == "" {
 		return nil
 	}
-	return splitCell(r.sloCells.percentiles)
+	return splitCell(r.cells().slo.percentiles)
 }
 
-// SLOSample is LatencySample for one of them.
-func (r Row) SLOSample(name string) (results.Sample, bool) {
-	i := slices.Index(r.SLOPercentiles(), name)
-	if i < 0 || i >= len(splitCell(r.sloCells.us)) {
+// sloPercentiles leaves out a name that is no percentile.
+func (r Row) sloPercentiles() (all []results.SLOPercentile) {
+	for _, name := range r.sloNames() {
+		if p, ok := results.ParseSLOPercentile(name); ok {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// sloSample is LatencySample for one of sloNames.
+func (r Row) sloSample(name string) (results.Sample, bool) {
+	i := slices.Index(r.sloNames(), name)
+	if i < 0 || i >= len(splitCell(r.cells().slo.us)) {
 		return results.Sample{}, false
 	}
-	us, _ := strconv.ParseFloat(splitCell(r.sloCells.us)[i], 64) // a withheld value is empty
-	return r.latencySample(us, boundIn(r.sloCells.bounds, name))
+	us, _ := strconv.ParseFloat(splitCell(r.cells().slo.us)[i], 64) // a withheld value is empty
+	return r.latencySample(us, boundIn(r.cells().slo.bounds, name))
 }
 
 // Confounder is that of the run's [record.Objective].
-func (r Row) Confounder() record.Confounder {
-	if r.sloCells == nil {
-		return ""
-	}
-	return record.Confounder(r.sloCells.confounder)
-}
+func (r Row) Confounder() record.Confounder { return record.Confounder(r.cells().slo.confounder) }
 
 // Evidence is what the run shows about its SLO.
 func (r Row) Evidence() record.Evidence { return record.EvidenceOf(r.SLO, r.Confounder(), r.Invalid()) }
@@ -71,9 +75,6 @@ func JudgeRepeats(rows []Row) *record.Repeats {
 	return new(record.JudgeRepeats(results.Map(rows, Row.Evidence)))
 }
 
-func (p *rowParser) sloCells() *sloCells {
-	if p.text("slo_percentile") == "" && p.text("slo_confounder") == "" {
-		return nil
-	}
-	return &sloCells{p.text("slo_percentile"), p.text("slo_us"), p.text("slo_bounds"), p.keywords("slo_confounder")}
+func (p *rowParser) sloCells() sloCells {
+	return sloCells{p.text("slo_percentile"), p.text("slo_us"), p.text("slo_bounds"), p.keywords("slo_confounder")}
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"raftrig/internal/render/cell"
+	figure "raftrig/internal/results/table"
 	"raftrig/internal/text/textfile"
 	"raftrig/record"
 )
@@ -59,11 +60,13 @@ func (r Row) fields() (names, fields []string) {
 	if !math.IsNaN(r.SyncsPerWrite) { // large batches need more than three decimals
 		syncs = strconv.FormatFloat(r.SyncsPerWrite, 'f', -1, 64)
 	}
-	slo := cmp.Or(r.sloCells, new(sloCells))
+	slo := r.cells().slo
 	// These are last, so that the older columns keep their positions.
-	return append(names, "jit", "bounds", "syncs_per_write", "client_cpu_us", "slo_percentile", "slo_us", "slo_bounds", "served_p50_us", "served_p99_us", "slo_confounder"),
+	names, fields = append(names, "jit", "bounds", "syncs_per_write", "client_cpu_us", "slo_percentile", "slo_us", "slo_bounds", "served_p50_us", "served_p99_us", "slo_confounder"),
 		append(fields, r.JIT, r.Bounds, syncs, number(r.ClientCPUUS), slo.percentiles, slo.us, slo.bounds,
 			number(cmp.Or(r.ServedP50US, math.NaN())), number(cmp.Or(r.ServedP99US, math.NaN())), slo.confounder)
+	furtherNames, furtherFields := r.cells().further.fields(figure.Further(nil))
+	return append(names, furtherNames...), append(fields, furtherFields...)
 }
 
 // Write replaces a CSV file with the rows of one sweep, whose records it names from the file's folder.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/record"
 )
 
@@ -38,7 +39,9 @@ type State struct {
 	Down    string    `json:"down,omitempty"`
 	Verdict Verdict   `json:"verdict"`
 	Latency []Latency `json:"latency,omitempty"`
-	Basis   Basis     `json:"basis"`
+	// Further is that of the load which the first Latency describes.
+	Further table.Values `json:"further,omitempty"`
+	Basis   Basis        `json:"basis"`
 	// Share is the largest part of the load that was carried. Reason says why there are no needs.
 	Share  float64 `json:"share,omitempty"`
 	Reason string  `json:"reason,omitempty"`
@@ -56,6 +59,8 @@ type State struct {
 type Point struct {
 	Load
 	Latency []Latency `json:"latency"`
+	// Further has the figures of table.Further in the latest run, without those of Latency.
+	Further table.Values `json:"further,omitempty"`
 	// Usage is nil unless the hosts have carried the load.
 	Usage Usage `json:"usage,omitempty"`
 }
@@ -78,7 +83,7 @@ func (s *Series) curve(part Part) (points []Point) {
 		if len(runs) == 0 {
 			continue
 		}
-		p := Point{Load: l, Usage: s.usage(Step{part, l})}
+		p := Point{Load: l, Further: furtherIn(runs[len(runs)-1]), Usage: s.usage(Step{part, l})}
 		for _, b := range s.SLO {
 			latency := latencyOver(runs, b)
 			latency.Share = l.ShareOf(s.Load)
@@ -88,6 +93,15 @@ func (s *Series) curve(part Part) (points []Point) {
 		points = append(points, p)
 	}
 	return points
+}
+
+// furtherIn leaves out the SLO's percentiles, each of which has a Latency with its finding.
+func furtherIn(r *record.Run) table.Values {
+	values := table.MeasureAll(results.Where(table.FurtherOf(r), func(f table.Figure) bool { return f.SLO == nil }), r)
+	for i := range values {
+		values[i].Invalid = !served(r) || len(objections(r)) > 0
+	}
+	return values
 }
 
 // usage is nil for a step that was not carried.
@@ -120,6 +134,11 @@ func (s *Series) latency(part Part) (all []Latency) {
 // state has the needs that derive computes from the runs of the basis, if the hosts have carried those.
 func (s *Series) state(part Part, basis []Load, derive func([]Load) map[Resource]Need) State {
 	state := State{Latency: s.latency(part), Basis: Declined}
+	for _, p := range s.curve(part) {
+		if len(state.Latency) > 0 && p.ShareOf(s.Load) == state.Latency[0].Share {
+			state.Further = p.Further
+		}
+	}
 	state.Verdict = All(results.Map(state.Latency, func(l Latency) Verdict { return l.Verdict })...)
 	if basis == nil || s.carrying(Step{part, basis[0]}) == nil {
 		state.Reason = s.whyDeclined(part)

@@ -20,30 +20,24 @@ func Latency(rank float64, all ...ladder.Row) results.Value {
 // Ranks are those that Latency takes.
 var Ranks = []float64{50, 99, 99.9}
 
-// Percentiles names p50, p99, and then the others that the rows' SLO bounds.
-func Percentiles(all ...ladder.Row) []string {
-	names := []string{"p50", "p99"}
-	for _, r := range all {
-		names = append(names, r.SLOPercentiles()...)
-	}
-	return results.Distinct(names, func(name string) string { return name })
+// Figures lists p50, p99, and then the further figures of the rows.
+func Figures(all ...ladder.Row) []table.Figure {
+	return table.Union([]table.Figure{table.P50, table.P99}, Further(all...))
 }
 
-// Named is Latency for one of Percentiles.
-func Named(name string, all ...ladder.Row) results.Value {
-	switch name {
-	case "p50":
-		return Latency(50, all...)
-	case "p99":
-		return Latency(99, all...)
-	}
-	return results.Pool(all, func(r ladder.Row) (results.Sample, bool) { return r.SLOSample(name) })
+// Further is Figures without p50 and p99.
+func Further(all ...ladder.Row) []table.Figure {
+	return table.WithoutP50AndP99(table.Union(results.Map(all, ladder.Row.Further)...))
 }
 
-// Figure is Named as the value of a table.
-func Figure(name string, all ...ladder.Row) table.Value {
-	f := table.Figure{Key: name + "_us", Heading: name, Unit: table.Microseconds, Format: table.Format{Notation: table.Latency, Marks: table.Relations}, Better: table.Lower}
-	return f.With(Named(name, all...))
+// Measure is table.Figure.Measure for one of Figures.
+func Measure(f table.Figure, all ...ladder.Row) table.Value {
+	return f.With(results.Pool(all, func(r ladder.Row) (results.Sample, bool) { return r.FigureSample(f) }))
+}
+
+// MeasureFurther returns the known values of Further.
+func MeasureFurther(all ...ladder.Row) table.Values {
+	return table.Known(results.Map(Further(all...), func(f table.Figure) table.Value { return Measure(f, all...) }))
 }
 
 // Text formats a percentile with its bound and its unit, as in ">=11.5 s". An unknown one is a dash.

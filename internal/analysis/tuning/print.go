@@ -57,7 +57,7 @@ func (f Figure) interval() table.Cell {
 // figureNamed declares one whose name ends in its unit, as "p99, ms" does.
 func figureNamed(name string) table.Figure {
 	_, unit, _ := strings.CutLast(name, ", ")
-	return table.Figure{Key: table.KeyOf(name), Heading: name, Unit: table.Unit(unit), Format: effect.NumberFormat}
+	return table.Figure{Key: table.KeyOf(name), Heading: name, Unit: table.Unit(unit), Format: effect.NumberFormat.Marked(table.Relations)}
 }
 
 // maxSkipped keeps the answer within a screen.
@@ -84,7 +84,8 @@ func (r *Result) tables() render.Document {
 	figures := table.Table{Header: []string{"figure", "start", "winner", "change", "interval"}}
 	for _, f := range append([]Figure{*r.Gain}, r.Costs...) {
 		declared := figureNamed(f.Name)
-		figures.Add([]string{f.Name}, table.Cell{declared.Number(f.Start)}, table.Cell{declared.Number(f.Winner)}, table.Cell{change(f.Percent)}, f.interval())
+		start, winner := declared.Number(f.Start).Bounded(f.StartBound), declared.Number(f.Winner).Bounded(f.WinnerBound)
+		figures.Add([]string{f.Name}, table.Cell{start}, table.Cell{winner}, table.Cell{change(f.Percent)}, f.interval())
 	}
 	return render.Document{changes, figures}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/text/textfile"
 )
@@ -89,6 +90,9 @@ type Figure struct {
 	Start   float64 `json:"start"`
 	Winner  float64 `json:"winner"`
 	Percent float64 `json:"percent"`
+	// StartBound and WinnerBound are set if the median of a further figure is only a bound.
+	StartBound  results.Bound `json:"start_bound,omitempty"`
+	WinnerBound results.Bound `json:"winner_bound,omitempty"`
 	// Interval bounds Percent with a confidence of at least 95%. It is absent with too few pairs.
 	Interval *[2]float64 `json:"interval,omitempty"`
 }

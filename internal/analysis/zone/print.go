@@ -79,22 +79,22 @@ func Curve(points []Point) table.Styled {
 	if len(points) == 0 {
 		return table.Styled{}
 	}
-	percentiles := swept.Percentiles(points[0].Rows...)
-	medians := results.Map(percentiles, func(name string) string { return "median " + name })
+	figures := swept.Figures(points[0].Rows...)
+	medians := results.Map(figures, func(f table.Figure) string { return "median " + f.Heading })
 	t := table.Table{Header: slices.Concat([]string{"offered/s", "runs", "achieved/s"}, medians, []string{"result"})}
 	for _, p := range points {
 		cells := []table.Cell{{p.achieved()}}
-		for _, name := range percentiles {
-			cells = append(cells, table.Cell{p.Latency(name)})
+		for _, f := range figures {
+			cells = append(cells, table.Cell{p.Measure(f)})
 		}
 		t.Add([]string{ladder.FormatRate(p.Rate), strconv.Itoa(p.Runs)}, append(cells, table.Plain(p.Result()))...)
 	}
 	return table.Styled{Table: t, RightAligned: len(t.Header) - 1, Prose: true}
 }
 
-// Latency is one of swept.Percentiles in the point's runs.
-func (p Point) Latency(percentile string) table.Value {
-	v := swept.Figure(percentile, p.Rows...)
+// Measure returns one of swept.Figures in the point's runs.
+func (p Point) Measure(f table.Figure) table.Value {
+	v := swept.Measure(f, p.Rows...)
 	v.Invalid = p.Invalid()
 	return v
 }

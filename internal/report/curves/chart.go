@@ -13,6 +13,7 @@ import (
 	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/plural"
 	"raftrig/sweep/ladder"
@@ -49,9 +50,10 @@ func (s Set) Chart() chart.Chart {
 // together is the panel of a single sweep.
 func (s Set) together(line chart.Curve) chart.Panel {
 	p := chart.Panel{Title: "latency (log)", Height: 260, Format: chart.TickUS}
-	for i, name := range s.percentiles() {
-		line.Name, line.Look, line.Marker = name, []string{"solid", "dashed", "fine light"}[min(i, 2)], 1+i%chart.Markers
-		p.Curves, p.Rules = append(p.Curves, s.Sweeps[0].curves(name, line)...), append(p.Rules, s.rules(name)...)
+	latencies, _ := s.figures()
+	for i, f := range latencies {
+		line.Name, line.Look, line.Marker = f.Heading, []string{"solid", "dashed", "fine light"}[min(i, 2)], 1+i%chart.Markers
+		p.Curves, p.Rules = append(p.Curves, s.Sweeps[0].curves(f, line)...), append(p.Rules, s.rules(f.Heading)...)
 	}
 	return p
 }
@@ -74,10 +76,11 @@ func (s Set) apart(lines []chart.Curve) []chart.Panel {
 		zones.Ranges = append(zones.Ranges, chart.Range{From: float64(w.Points[0].Rate), To: float64(w.good().Rate), Colour: lines[i].Colour, Marker: lines[i].Marker, Label: label})
 	}
 	panels := []chart.Panel{zones}
-	for _, name := range s.percentiles() {
-		p := chart.Panel{Title: name + " (log)", Height: 200, Format: chart.TickUS, Rules: s.rules(name)}
+	latencies, _ := s.figures()
+	for _, f := range latencies {
+		p := chart.Panel{Title: f.Heading + " (log)", Height: 200, Format: chart.TickUS, Rules: s.rules(f.Heading)}
 		for i, w := range s.Sweeps {
-			p.Curves = append(p.Curves, w.curves(name, lines[i])...)
+			p.Curves = append(p.Curves, w.curves(f, lines[i])...)
 		}
 		panels = append(panels, p)
 	}
@@ -95,19 +98,19 @@ func (s Set) rules(percentile string) (all []chart.Rule) {
 }
 
 // curves returns the line through the medians of a percentile, and the INVALID runs that those do not show.
-func (w Sweep) curves(percentile string, line chart.Curve) []chart.Curve {
+func (w Sweep) curves(latency table.Figure, line chart.Curve) []chart.Curve {
 	strays := chart.Curve{Colour: line.Colour, Marker: line.Marker, Faint: true}
 	for _, p := range w.Points {
 		at := chart.Point{X: float64(p.Rate), Y: math.NaN()}
-		if v := swept.Named(percentile, p.Rows...); v.Known() {
+		if v := swept.Measure(latency, p.Rows...); v.Known() {
 			at.Y, at.Low, at.High, at.Bound = v.Median(), v.Low(), v.High(), v.Bound
 			at.Invalid, at.Hollow, at.Ring = p.Invalid(), !p.Passes(), p.Rate == w.good().Rate
-			at.Tip = w.tip(p, percentile, v)
+			at.Tip = w.tip(p, latency.Heading, v.Value)
 		}
 		line.Points = append(line.Points, at)
 		for _, row := range p.Rows {
-			if v := swept.Named(percentile, row); v.Known() && row.Invalid() != nil && !p.Invalid() {
-				tip := fmt.Sprintf("one run of %s at %s: %s %s, %s", w.Product, perSecond(p.Rate), percentile, v.Format(chart.FormatUS), row.Verdict)
+			if v := swept.Measure(latency, row); v.Known() && row.Invalid() != nil && !p.Invalid() {
+				tip := fmt.Sprintf("one run of %s at %s: %s %s, %s", w.Product, perSecond(p.Rate), latency.Heading, v.Format(chart.FormatUS), row.Verdict)
 				strays.Points = append(strays.Points, chart.Point{X: at.X, Y: v.Median(), Invalid: true, Tip: tip})
 			}
 		}

@@ -19,6 +19,7 @@ import (
 	"raftrig/internal/catalog"
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
+	"raftrig/internal/results/table"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -197,9 +198,16 @@ func (s Set) slo() record.SLO {
 	return nil
 }
 
-// percentiles names p50, p99 and those of the SLO.
-func (s Set) percentiles() []string {
-	return swept.Percentiles(results.Map(s.Sweeps, func(w Sweep) ladder.Row { return w.Rows[0] })...)
+// figures returns p50, p99 and the further figures of the runs, with the latencies apart from the others.
+func (s Set) figures() (latencies, others []table.Figure) {
+	for _, f := range swept.Figures(results.Map(s.Sweeps, func(w Sweep) ladder.Row { return w.Rows[0] })...) {
+		if f.Unit == table.Microseconds {
+			latencies = append(latencies, f)
+		} else {
+			others = append(others, f)
+		}
+	}
+	return latencies, others
 }
 
 // rates returns those of all sweeps, in ascending order.

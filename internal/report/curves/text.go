@@ -121,26 +121,45 @@ func (s Set) Table() table.Styled {
 	if len(s.Sweeps) == 1 {
 		return zone.Curve(s.Sweeps[0].Points)
 	}
-	rates, percentiles, mixed := s.rates(), s.percentiles(), len(results.Distinct(s.Sweeps, Sweep.class)) > 1
+	rates, figures, mixed := s.rates(), s.cellFigures(), len(results.Distinct(s.Sweeps, Sweep.class)) > 1
 	t := table.Table{Header: append([]string{"product", "highest good rate"}, results.Map(rates, func(rate int64) string { return "at " + perSecond(rate) })...)}
 	for _, w := range s.Sweeps {
 		name := w.Product
 		if mixed {
 			name += " (" + w.class() + ")"
 		}
-		latencies := results.Map(rates, func(rate int64) table.Cell { return w.cell(rate, percentiles) })
+		latencies := results.Map(rates, func(rate int64) table.Cell { return w.cell(rate, figures) })
 		t.Add([]string{name}, append([]table.Cell{w.highest()}, latencies...)...)
 	}
 	return table.Styled{Table: t}
 }
 
-func (w Sweep) cell(rate int64, percentiles []string) table.Cell {
+// cellFigures are those in each cell of a table of several sweeps.
+func (s Set) cellFigures() []table.Figure {
+	latencies, others := s.figures()
+	return append(results.Map(latencies, func(f table.Figure) table.Figure { return f.In(cellFormat) }), others...)
+}
+
+// cellLegend names them.
+func (s Set) cellLegend() string {
+	headings := func(all []table.Figure) []string {
+		return results.Map(all, func(f table.Figure) string { return f.Heading })
+	}
+	latencies, others := s.figures()
+	text := "Latencies are " + strings.Join(headings(latencies), " / ") + " in ms"
+	if others != nil {
+		text += ", followed by " + strings.Join(headings(others), ", then ")
+	}
+	return text + "."
+}
+
+func (w Sweep) cell(rate int64, figures []table.Figure) table.Cell {
 	i := slices.IndexFunc(w.Points, func(p zone.Point) bool { return p.Rate == rate })
 	if i < 0 {
 		return table.Unknown()
 	}
 	p := w.Points[i]
-	cell := table.Join(" / ", results.Map(percentiles, func(name string) table.Cell { return table.Cell{p.Latency(name).In(cellFormat)} })...)
+	cell := table.Join(" / ", results.Map(figures, func(f table.Figure) table.Cell { return table.Cell{p.Measure(f)} })...)
 	switch {
 	case disturbed(p), p.Invalid() && p.Passes():
 		return cell.Then(" INVALID")
@@ -155,7 +174,7 @@ func (w Sweep) cell(rate int64, percentiles []string) table.Cell {
 // Notes say why each sweep's first bad rate fails, and what qualifies its figures. They read the records at that rate.
 func (s Set) Notes() (notes render.Notes) {
 	if len(s.Sweeps) > 1 {
-		notes = append(notes, "Latencies are "+strings.Join(s.percentiles(), " / ")+" in ms. "+s.method())
+		notes = append(notes, s.cellLegend()+" "+s.method())
 	}
 	for _, w := range s.Sweeps {
 		if len(s.Sweeps) > 1 {

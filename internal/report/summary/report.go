@@ -13,6 +13,7 @@ import (
 	"raftrig/internal/render"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/plural"
 	"raftrig/internal/text/runname"
 	"raftrig/record"
@@ -51,7 +52,7 @@ func summary(r *record.Run, columns int, withStages bool) string {
 	catchUps(w, r)
 	exits(w, r.Exits)
 	objective(w, r.Objective())
-	sloPercentiles(w, r)
+	furtherFigures(w, r)
 	safety(w, r, false)
 	fmt.Fprintln(w)
 	fmt.Fprintln(w, strings.Join(diagnosis.Lines(d, false), "\n"))
@@ -244,22 +245,33 @@ func objective(w io.Writer, o *record.Objective) {
 	fmt.Fprintln(w)
 }
 
-// sloPercentiles has a line of its own, because scripts match the one that begins with "SLO".
-func sloPercentiles(w io.Writer, r *record.Run) {
-	texts := results.Map(results.SLOPercentiles(r), func(s results.SLOPercentile) string {
-		p, ok := s.Figure(r)
-		switch {
-		case !ok:
-			return s.String() + " -"
-		case p.AtMost && r.Missed(): // an upper bound alone would not show the miss
-			own := record.Percentile{US: results.OwnLatencyUS(r, s.Of, p), AtLeast: true}
-			return fmt.Sprintf("%s %s (%s without the rig)", s, p.Text(), own.Text())
+// furtherFigures has a line of its own, because scripts match the one that begins with "SLO".
+func furtherFigures(w io.Writer, r *record.Run) {
+	texts := results.Map(table.FurtherOf(r), func(f table.Figure) string {
+		if f.SLO != nil {
+			return f.Heading + " " + sloPercentile(r, *f.SLO)
 		}
-		return s.String() + " " + p.Text()
+		return f.Heading + " " + f.In(f.Format.Marked(table.SpacedRelations)).Measure(r).String()
 	})
-	if texts != nil {
-		fmt.Fprintf(w, "    measured: %s\n", strings.Join(texts, ", "))
+	label := "  also measured:"
+	if r.SLO != nil { // the line belongs to the SLO's
+		label = "    measured:"
 	}
+	if texts != nil {
+		fmt.Fprintln(w, label, strings.Join(texts, ", "))
+	}
+}
+
+func sloPercentile(r *record.Run, s results.SLOPercentile) string {
+	p, ok := s.Figure(r)
+	switch {
+	case !ok:
+		return "-"
+	case p.AtMost && r.Missed(): // an upper bound alone would not show the miss
+		own := record.Percentile{US: results.OwnLatencyUS(r, s.Of, p), AtLeast: true}
+		return fmt.Sprintf("%s (%s without the rig)", p.Text(), own.Text())
+	}
+	return p.Text()
 }
 
 func verdict(w io.Writer, v record.Verdict) {

@@ -40,7 +40,7 @@ func ShortSummary(out io.Writer, r *record.Run) error {
 		compilation(w, r)
 	}
 	objective(w, r.Objective())
-	sloPercentiles(w, r)
+	furtherFigures(w, r)
 	fmt.Fprintln(w, strings.Join(diagnosis.Lines(d, true), "\n"))
 	safety(w, r, true)
 	verdict(w, v)

@@ -10,6 +10,10 @@ import (
 // These are the figures that several results have. A result gives them its own heading and format with
 // [Figure.Named] and [Figure.In], and declares the figures that only it has.
 var (
+	// P50 and P99 are the latencies of all requests.
+	P50 = Percentile(results.All, 50)
+	P99 = Percentile(results.All, 99)
+
 	// Throughput is that at the runs' load.
 	Throughput = Figure{Key: "throughput_per_s", Heading: "throughput", Unit: PerSecond, Better: Higher, Of: results.Throughput}
 	// Ceiling is the highest throughput of closed-loop runs.

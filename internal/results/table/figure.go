@@ -48,7 +48,12 @@ type Figure struct {
 	Better  Direction `json:"better,omitempty"`
 	// Of takes the samples from repetitions of one run. It is nil for a figure that an analysis computes, such as an estimate.
 	Of func(runs ...*record.Run) results.Value `json:"-"`
+	// SLO is set if the figure is shown because an SLO bounds this percentile.
+	SLO *results.SLOPercentile `json:"-"`
 }
+
+// Is reports whether both are the same quantity, whatever their headings and formats.
+func (f Figure) Is(other Figure) bool { return f.Key == other.Key }
 
 // KeyOf makes a key of a figure's name: that of "disk B/write" is disk_b_per_write.
 func KeyOf(name string) string {

@@ -12,6 +12,7 @@ import (
 	"raftrig/internal/analysis/swept"
 	"raftrig/internal/render"
 	"raftrig/internal/results/quick"
+	"raftrig/internal/results/table"
 	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
 	"raftrig/record"
@@ -34,6 +35,9 @@ type abResult struct {
 	// Figures has the Differences and the costs, with their values.
 	Figures  effect.Figures `json:"figures"`
 	Costlier bool           `json:"costlier"`
+	// FurtherA and FurtherB have the medians of the figures of table.Further. They are not tested.
+	FurtherA table.Values `json:"a_further,omitempty"`
+	FurtherB table.Values `json:"b_further,omitempty"`
 	// Invalid counts the INVALID runs, which are included.
 	Invalid int `json:"invalid"`
 	// Cold counts the runs that were measured before JIT compilation had settled.
@@ -69,6 +73,7 @@ func (t *abTest) Report() (_ render.Result, err error) {
 			r.Bounds = append(r.Bounds, side+"'s latency is only a bound: "+bounds)
 		}
 	}
+	r.FurtherA, r.FurtherB = swept.MeasureFurther(sides[false]...), swept.MeasureFurther(sides[true]...)
 	r.Differences, r.Pairs, _ = stats.Compare(t.runs, t.Alpha())
 	r.Slower = slices.ContainsFunc(r.Differences, stats.Difference.Worse)
 	if t.threshold != nil {
@@ -106,7 +111,16 @@ func (t *abTest) document(r abResult) render.Document {
 	if r.Invalid > 0 {
 		notes = append(notes, fmt.Sprintf("%d of %d runs are INVALID: noise widens the intervals, but the random order favors neither side.", r.Invalid, len(t.runs)))
 	}
-	return render.Document{r.Figures.Table(), notes, changed, r.Quick.Lines(), study.Servers(&t.a, &t.b)}
+	return render.Document{r.Figures.Table(), notes, r.further(), changed, r.Quick.Lines(), study.Servers(&t.a, &t.b)}
+}
+
+// further has the medians of the further figures. A test of each would raise the false-positive rate of the comparison.
+func (r *abResult) further() table.Table {
+	t := table.Table{Header: []string{"not tested", "A", "B"}}
+	for _, f := range table.Union(r.FurtherA.Figures(), r.FurtherB.Figures()) {
+		t.Add([]string{f.Heading}, table.Cell{r.FurtherA.Of(f)}, table.Cell{r.FurtherB.Of(f)})
+	}
+	return t
 }
 
 // status depends only on the tests, and not on the verdicts of the runs.

@@ -15,6 +15,7 @@ import (
 	"raftrig/internal/results/proof"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/results/rank"
+	"raftrig/internal/results/table"
 	"raftrig/internal/study"
 	"raftrig/record"
 )
@@ -24,6 +25,8 @@ type product struct {
 	figures.Result
 	// Half has the writes and the reads of the run at half the rate, if it had reads.
 	Half results.Split `json:"half,omitzero"`
+	// HalfFurther has the figures of table.Further in that run.
+	HalfFurther table.Values `json:"half_further,omitempty"`
 	// RateSLO holds the SLO's bounds of throughput against the confirmed rate.
 	RateSLO *record.Objective `json:"rate_slo,omitempty"`
 	// Limit says why no higher rate was confirmed.
@@ -256,6 +259,7 @@ func (p *product) concludeRate() {
 		p.LeaderCores, p.OtherCores, p.HalfInvalid = cores(results.LeaderCPU(run)), cores(results.FollowerCPU(run)), !run.Verdict.Valid
 		p.HalfBound, p.Half = results.Latency(50, run).Bound, results.SplitOf(run)
 		p.MemoryBytes, _ = run.Memory()
+		p.HalfFurther = table.MeasureFurther(run)
 		p.atHalfRate = run
 	}
 }

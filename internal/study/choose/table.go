@@ -3,6 +3,7 @@ package choose
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,17 +34,22 @@ func (c *Strategy) columns() []column {
 	atHalf := func(rank float64) column {
 		return column{heading: fmt.Sprintf("p%g at half", rank), ofRequests: func(p *product, q results.Requests) table.Cell { return p.latencyCell(q, rank) }}
 	}
-	return []column{
+	figures := table.Union(results.Map(c.products, func(p *product) []table.Figure { return p.HalfFurther.Figures() })...)
+	further := results.Map(figures, func(f table.Figure) column {
+		return column{heading: f.Heading + " at half", ofProduct: func(p *product) table.Cell { return p.furtherCell(f) }}
+	})
+	return slices.Concat([]column{
 		{heading: "req/s at " + c.SLO.String(), ofProduct: (*product).rateCell},
 		{heading: table.FailedRate.Heading, ofProduct: (*product).failedCell},
 		{heading: "faster than", ofProduct: func(p *product) table.Cell { return table.Plain(cmp.Or(strings.Join(p.Above, " "), "-")) }},
 		atHalf(50),
 		atHalf(99),
+	}, further, []column{
 		{heading: "cores", ofProduct: (*product).coresCell},
 		{heading: memory.Heading, ofProduct: func(p *product) table.Cell { return table.Cell{p.atHalf(memory, float64(p.MemoryBytes))} }},
 		{heading: table.Failover.Heading, ofProduct: (*product).outageCell},
 		{heading: "durability", ofProduct: func(p *product) table.Cell { return table.Plain(cmp.Or(p.Durable, p.Log, "-")) }},
-	}
+	})
 }
 
 // table has a row per product. With reads, its writes and its reads have rows of their own.
@@ -115,6 +121,16 @@ func (p *product) latencyCell(q results.Requests, rank float64) table.Cell {
 		return cell.Then(", INVALID")
 	}
 	return cell
+}
+
+// furtherCell has a further figure of the run at half the rate.
+func (p *product) furtherCell(f table.Figure) table.Cell {
+	v := p.HalfFurther.Of(f)
+	v.Invalid = v.Known() && p.HalfInvalid
+	if v.Invalid {
+		return table.Cell{v}.Then(", INVALID")
+	}
+	return table.Cell{v}
 }
 
 func (p *product) coresCell() table.Cell {

@@ -59,6 +59,9 @@ func (y *Strategy) legend(products []Result) render.Notes {
 	}
 	legend = append(legend, "Latencies are p50 / p99 in ms, and in parentheses p50 over "+floor+". "+runs,
 		"Syncs (of all nodes), packets and bytes are per "+unit+" at the higher rate.")
+	for _, f := range further(products) {
+		legend = append(legend, "The column "+f.Heading+" has the lower / the higher rate.")
+	}
 	if products[0].hasDisk() {
 		legend = append(legend, "Disk B/B is the bytes that a node wrote to its disk per byte of value, at the highest load.")
 	}

@@ -10,6 +10,7 @@ import (
 	"raftrig/internal/results"
 	"raftrig/internal/results/limit"
 	"raftrig/internal/results/profile"
+	"raftrig/internal/results/table"
 	"raftrig/internal/study"
 	"raftrig/record"
 )
@@ -72,6 +73,8 @@ type Measurement struct {
 	CPULimited         bool    `json:"cpu_limited,omitempty"`
 	RemoteLeader       bool    `json:"remote_leader,omitempty"`
 	Cold               bool    `json:"cold,omitempty"`
+	// Further has the figures of table.Further.
+	Further table.Values `json:"further,omitempty"`
 	// Invalid has the codes of an INVALID verdict.
 	Invalid   []string          `json:"invalid,omitempty"`
 	Record    string            `json:"record"`
@@ -118,6 +121,7 @@ func measurementOf(r study.Result) *Measurement {
 		SyncsPerWrite: cost.Syncs, PacketsPerWrite: cost.Packets, BytesPerWrite: cost.Bytes,
 		CPULimited: limited, RemoteLeader: r.Cluster.RemoteLeader() != nil, Cold: r.Run.Cold() != "", Invalid: r.Row.Invalid(), Record: r.Row.Record,
 		WriteAmplification: r.WriteAmplification(), Diagnosis: explain.Run(r.Run), started: r.Started,
+		Further: table.MeasureFurther(r.Run),
 	}
 	m.FloorUS = float64(r.Floor()) / 1e3 // also without a p50
 	if r.Knobs.Reads > 0 {

@@ -47,9 +47,41 @@ func totals(withDisk bool) []total {
 	}})
 }
 
+// further lists the further figures that a run at one of the two rates has.
+func further(products []Result) (all []table.Figure) {
+	for _, r := range products {
+		for _, m := range []*Measurement{r.Light, r.Moderate} {
+			if m != nil {
+				all = table.Union(all, m.Further.Figures())
+			}
+		}
+	}
+	return all
+}
+
+// furtherTotals have each of them at both rates.
+func furtherTotals(products []Result) []total {
+	return results.Map(further(products), func(f table.Figure) total {
+		return total{f.Heading, func(r Result) table.Cell {
+			return table.Join(" / ", r.Light.furtherCell(f), r.Moderate.furtherCell(f))
+		}}
+	})
+}
+
+// furtherCell has a further figure of a run, which may be nil.
+func (m *Measurement) furtherCell(f table.Figure) table.Cell {
+	switch {
+	case m == nil:
+		return table.Unknown()
+	case !m.valid():
+		return table.Plain("INVALID")
+	}
+	return table.Cell{m.Further.Of(f)}
+}
+
 // table has a row per product. With reads, its writes and its reads have rows of their own.
 func (y *Strategy) table(products []Result) table.Table {
-	reads, totals := products[0].Reads, totals(products[0].hasDisk())
+	reads, totals := products[0].Reads, append(furtherTotals(products), totals(products[0].hasDisk())...)
 	header := []string{"product", "at " + perSecond(float64(max(1, y.Rate/10))), "at " + perSecond(float64(y.Rate))}
 	header = append(header, results.Map(totals, func(t total) string { return t.heading })...)
 	t := table.Table{Header: results.Labeled(header, "requests", reads)}

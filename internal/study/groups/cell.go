@@ -51,6 +51,9 @@ type Cell struct {
 	Figures map[string]results.Sample `json:"figures"`
 	// Failures say why a part has no run.
 	Failures map[Part]string `json:"failures,omitempty"`
+
+	// slo has the percentiles that the SLO of the active run bounds.
+	slo []results.SLOPercentile
 }
 
 // CellOf takes the figures from the runs of one cluster. The caller names their parts, because the
@@ -73,7 +76,10 @@ func CellOf(product string, groups int, runs map[Part][]*record.Run) Cell {
 		byPart[Ceiling] = steps[best]
 		ceilingIsLowerBound = limitedBy != limit.ByProduct
 	}
-	for _, f := range allFigures {
+	if r := byPart[Active]; r != nil {
+		c.slo = results.SLOPercentiles(r)
+	}
+	for _, f := range figuresWith(c.slo) {
 		r := byPart[f.Part]
 		if r == nil {
 			continue
@@ -90,6 +96,11 @@ func CellOf(product string, groups int, runs map[Part][]*record.Run) Cell {
 
 // Set is the cells of one comparison, or of several that repeat it.
 type Set []Cell
+
+// figures lists all that its cells may have.
+func (s Set) figures() []Figure {
+	return figuresWith(slices.Concat(results.Map(s, func(c Cell) []results.SLOPercentile { return c.slo })...))
+}
 
 func (s Set) products() []string {
 	return results.Distinct(s, func(c Cell) string { return c.Product })

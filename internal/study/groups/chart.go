@@ -10,7 +10,7 @@ import (
 // Chart plots figures against the number of groups. If none are named, it plots all that have a title.
 func (s Set) Chart(subtitle string, shown ...Figure) table.Chart {
 	if shown == nil {
-		shown = results.Where(allFigures, func(f Figure) bool { return f.title != "" })
+		shown = results.Where(s.figures(), func(f Figure) bool { return f.title != "" })
 	}
 	c := table.Chart{
 		Kind: table.Lines, Title: "Many Raft groups per node", Subtitle: subtitle, Summary: s.Answer(),

@@ -2,6 +2,7 @@ package groups
 
 import (
 	"cmp"
+	"slices"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/table"
@@ -89,6 +90,16 @@ var allFigures = []Figure{
 		Key: "restart_one_s", Heading: "one node s", Unit: table.Seconds, Format: twoDigits, Better: table.Lower, Of: table.PerRun(caughtUp),
 	}},
 	RestartAll,
+}
+
+// figuresWith returns allFigures, and among those of the active groups the further figures of runs with such an SLO.
+func figuresWith(slo []results.SLOPercentile) []Figure {
+	further := results.Map(table.WithoutP50AndP99(table.Further(slo)), func(f table.Figure) Figure {
+		f.Key = "active_" + f.Key
+		return Figure{Figure: f, Part: Active, question: activeGroups, title: "active: " + f.Heading}
+	})
+	ceiling := slices.IndexFunc(allFigures, func(f Figure) bool { return f.Part == Ceiling })
+	return slices.Concat(allFigures[:ceiling], further, allFigures[ceiling:])
 }
 
 // These are the headline figures, which the answer and the published chart name.

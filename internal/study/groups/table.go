@@ -57,7 +57,7 @@ func (s Set) Document() (d render.Document) {
 
 // Tables has one table per class, or none without figures. Repeated figures stand side by side.
 func (s Set) Tables(q *Question) (d render.Document) {
-	shown := results.Where(allFigures, func(f Figure) bool { return f.question == q && len(s.samples(f)) > 0 })
+	shown := results.Where(s.figures(), func(f Figure) bool { return f.question == q && len(s.samples(f)) > 0 })
 	for _, class := range classes {
 		members := Set(results.Where(s, func(c Cell) bool { return c.Class == class.Class }))
 		if len(members) == 0 || len(shown) == 0 {
@@ -136,7 +136,7 @@ func Name(product string, groups int) string {
 func (s Set) caveats() (lines render.Notes) {
 	for _, c := range s {
 		invalid := map[Part]string{}
-		for _, f := range allFigures {
+		for _, f := range figuresWith(c.slo) {
 			if codes := c.Figures[f.Key].Invalid; codes != nil {
 				invalid[f.Part] = strings.Join(codes, ", ")
 			}

@@ -17,9 +17,9 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/render"
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/internal/study"
 	"raftrig/internal/study/engine"
-	"raftrig/internal/text/display"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -98,7 +98,17 @@ func (s *repeats) Report() (render.Result, error) {
 		lines = append(lines, fmt.Sprintf("SLO %s: %s", runs[0].SLO.SLO, o))
 		runs = results.Map(runs, func(r *record.Run) *record.Run { return withRepeats(*r, o) })
 	}
-	return render.With(runs, render.Document{rows, slices.Concat(lines, sloPercentiles(countedRuns), causes)}), study.MissedSLO(all)
+	return render.With(results.Map(runs, withFurther), render.Document{rows, slices.Concat(lines, furtherFigures(countedRuns), causes)}), study.MissedSLO(all)
+}
+
+// listedRun is a record in the JSON array, with the figures of table.Further.
+type listedRun struct {
+	*record.Run
+	Further table.Values `json:"further,omitempty"`
+}
+
+func withFurther(r *record.Run) listedRun {
+	return listedRun{r, table.MeasureFurther(r)}
 }
 
 // withRepeats returns a copy of a record for the JSON array, which has no other place for the result.
@@ -153,15 +163,16 @@ func (s *repeats) Answer() string {
 	return text + "."
 }
 
-// sloPercentiles has a line for each percentile that the SLO names.
-func sloPercentiles(runs []*record.Run) (lines []string) {
-	for _, p := range results.SLOPercentiles(runs[0]) {
-		text := "- (too few requests)"
-		if v := p.Latency(runs...); v.Known() {
-			spread := difference.Spread(v.Samples, display.Latency)
-			text = fmt.Sprintf("median %s%s (%s)", v.Relation(), spread[0], spread[1])
+// furtherFigures has a line for each, with its median and its range.
+func furtherFigures(runs []*record.Run) []string {
+	return results.Map(table.FurtherOf(runs...), func(f table.Figure) string {
+		name, v := f.Heading, f.Measure(runs...)
+		if f.SLO != nil {
+			name += " of the SLO"
 		}
-		lines = append(lines, fmt.Sprintf("%s of the SLO: %s", p, text))
-	}
-	return lines
+		if !v.Known() {
+			return name + ": - (too few requests)"
+		}
+		return fmt.Sprintf("%s: median %s (%s)", name, v, v.Range(".."))
+	})
 }

@@ -12,8 +12,8 @@ import (
 // Title names the result on the report page, where choose alone would mean a search for a rate.
 const Title = "Sizing"
 
-// Chart plots the healthy cluster against the rate: each bound of the SLO, and then the cores, the IOPS and any
-// other resource that runs out first. Only needs are continued to a load that was not measured.
+// Chart plots the healthy cluster against the rate: each bound of the SLO, the further figures, and then the cores,
+// the IOPS and any other resource that runs out first. Only needs are continued to a load that was not measured.
 func (r Report) Chart() table.Chart {
 	rate := table.Format{Notation: table.ExactRate}
 	c := table.Chart{
@@ -29,10 +29,11 @@ func (r Report) Chart() table.Chart {
 	for i, l := range r.bounds() {
 		format := table.Format{Notation: table.AxisLatency}
 		c.Panels = append(c.Panels, table.Panel{
-			Title: boundName(l), Format: format, Reference: table.Reference{Value: l.UnderUS, Label: "SLO " + format.Number(l.UnderUS)},
+			Title: percentileOf(l).Heading, Format: format, Reference: table.Reference{Value: l.UnderUS, Label: "SLO " + format.Number(l.UnderUS)},
 			Series: results.Map(r.Products, func(a sizing.Answer) table.Series { return latencySeries(a, i) }),
 		})
 	}
+	c.Panels = append(c.Panels, results.Map(r.further(), r.furtherPanel)...)
 	for _, res := range resources {
 		needed := slices.ContainsFunc(r.Products, func(a sizing.Answer) bool { return healthy(a).Needs[res.Resource].Value > 0 })
 		if needed && slices.Contains(shown, res.Resource) {
@@ -68,6 +69,21 @@ func latencySeries(a sizing.Answer, bound int) table.Series {
 		s.Points = append(s.Points, table.Point{X: float64(p.Rate), Value: v, Tip: append(table.Plain(a.Product+": "), latencyCell(l)...)})
 	}
 	return s
+}
+
+// furtherPanel has only the loads that the hosts have carried, because any other would look like the product's knee.
+func (r Report) furtherPanel(f table.Figure) table.Panel {
+	p := table.Panel{Title: f.Heading, Format: f.Format}
+	for _, a := range r.Products {
+		s := table.Series{Name: a.Product, Product: a.Product}
+		for _, at := range a.Curve {
+			if v := at.Further.Of(f); v.Known() && at.Usage != nil {
+				s.Points = append(s.Points, table.Point{X: float64(at.Rate), Value: v, Tip: table.Cell{table.Text(a.Product + ": "), v}})
+			}
+		}
+		p.Series = append(p.Series, s)
+	}
+	return p
 }
 
 func (r Report) needPanel(res resource) table.Panel {

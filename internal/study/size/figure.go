@@ -87,7 +87,7 @@ var (
 
 // latencyOf is the percentile that a bound of the SLO names.
 func latencyOf(l sizing.Latency) table.Value {
-	f := table.Figure{Key: boundName(l) + "_us", Unit: table.Microseconds, Format: table.Milliseconds.Marked(table.Signs), Better: table.Lower}
+	f := percentileOf(l).In(table.Milliseconds.Marked(table.Signs))
 	v := f.Positive(l.US).Bounded(l.Bound).From(l.Run)
 	v.FloorUS, v.Invalid = l.FloorUS, l.Finding == sizing.Invalid
 	return v

@@ -82,16 +82,41 @@ func (r Report) bounds() []sizing.Latency {
 	return nil
 }
 
-func boundName(l sizing.Latency) string {
-	return results.SLOPercentile{Of: l.Of, Rank: l.Rank}.String()
+func percentileOf(l sizing.Latency) table.Figure {
+	return table.SLOPercentile(results.SLOPercentile{Of: l.Of, Rank: l.Rank})
+}
+
+// further lists the further figures that a healthy cluster has at any load.
+func (r Report) further() (all []table.Figure) {
+	for _, a := range r.Products {
+		for _, p := range a.Curve {
+			all = table.Union(all, p.Further.Figures())
+		}
+	}
+	return all
+}
+
+// furtherCell is as in "1.5 ms at 50%".
+func furtherCell(s sizing.State, f table.Figure) table.Cell {
+	v := s.Further.Of(f)
+	cell := table.Cell{v}
+	if v.Invalid {
+		cell = cell.Then(" " + string(sizing.Invalid))
+	}
+	if v.Known() && s.Latency[0].Share < 1 {
+		return append(cell, table.Text(" at "), percent(loadShare, s.Latency[0].Share))
+	}
+	return cell
 }
 
 func (r Report) verdicts() table.Table {
-	latencies := results.Map(r.bounds(), func(l sizing.Latency) string { return boundName(l) + " ms (floor)" })
-	header := slices.Concat([]string{"product", "SLO"}, latencies, []string{"runs out first"})
+	latencies := results.Map(r.bounds(), func(l sizing.Latency) string { return percentileOf(l).Heading + " ms (floor)" })
+	further := r.further()
+	header := append(table.New(append([]string{"product", "SLO"}, latencies...), further...).Header, "runs out first")
 	return r.byState(table.Table{Header: header}, func(s sizing.State) []table.Cell {
-		row := slices.Concat([]table.Cell{table.Plain(string(s.Verdict))}, slices.Repeat([]table.Cell{table.Unknown()}, len(latencies)+1))
+		row := slices.Concat([]table.Cell{table.Plain(string(s.Verdict))}, slices.Repeat([]table.Cell{table.Unknown()}, len(latencies)+len(further)+1))
 		copy(row[1:], results.Map(s.Latency, latencyCell))
+		copy(row[1+len(latencies):], results.Map(further, func(f table.Figure) table.Cell { return furtherCell(s, f) }))
 		if s.First != "" {
 			row[len(row)-1] = append(table.Plain(resourceOf(s.First).name+" "), use(s.Needs[s.First])...)
 		}

@@ -17,6 +17,7 @@ import (
 	"raftrig/internal/results/check"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/results/saved"
+	"raftrig/internal/results/table"
 	"raftrig/internal/study"
 	"raftrig/internal/study/race"
 	"raftrig/record"
@@ -107,6 +108,7 @@ func (y *Strategy) addWinner(r *tuning.Result, winner race.Candidate) {
 	if y.goal.cost != nil { // a server can be cheap because it is slow
 		others = append(others, y.compareBy(y.goal.speed()))
 	}
+	others = append(others, y.compareFurther(winner)...)
 	if r.Goal != tuning.CPU {
 		others = append(others, y.compare(confirming, "servers' CPU per request, us", func(x study.Result) float64 { return serversCPU(x.Run) }))
 	}
@@ -122,6 +124,20 @@ func (y *Strategy) addWinner(r *tuning.Result, winner race.Candidate) {
 	if failed := check.Violated.String(); r.Crash.Recovery != failed && r.Crash.Safety != failed {
 		r.Outcome, r.Command = tuning.Better, y.command(winner)
 	}
+}
+
+// compareFurther compares the further figures of the confirming runs, except the percentile that is the goal.
+func (y *Strategy) compareFurther(winner race.Candidate) (all []*tuning.Figure) {
+	starts, winners := study.Records(y.runsOf(confirming, y.start())), study.Records(y.runsOf(confirming, winner))
+	for _, f := range table.FurtherOf(starts...) {
+		if f.Heading == y.goal.speed().String() {
+			continue
+		}
+		compared := y.compare(confirming, f.Heading+", "+string(f.Unit), func(x study.Result) float64 { return f.Of(x.Run).Median() })
+		compared.StartBound, compared.WinnerBound = f.Of(starts...).Bound, f.Of(winners...).Bound
+		all = append(all, compared)
+	}
+	return all
 }
 
 // lightP50 omits an INVALID run, because so few pairs cannot outweigh a disturbance.
