@@ -115,7 +115,7 @@ func TestOptionsAreReadOnce(t *testing.T) {
 		}
 		calls = append(calls, slices.Repeat([]string{name}, strings.Count(string(source), "option.Read("))...)
 	}
-	if slices.Sort(calls); !slices.Equal(calls, []string{"internal/cmd/fleetcmd/main.go", "rig/options.go"}) {
+	if slices.Sort(calls); !slices.Equal(calls, []string{"internal/cmd/fleetcmd/target.go", "rig/options.go"}) {
 		t.Errorf("option.Read is called in %q: use rig.Workspace.Stored", calls)
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"raftrig/internal/render"
 	page "raftrig/internal/report"
 	summary "raftrig/internal/report/summary"
+	"raftrig/internal/study/pagedata"
 	"raftrig/internal/study/search"
 	"raftrig/record"
 )
@@ -75,7 +76,7 @@ func claims(t *testing.T, doc map[string]any) (all []string) {
 		out.WriteString("FAIL_ON holds")
 	}
 	collect("the search", nil)
-	if site, err := page.Open(t.Context(), []string{path}, page.Options{Private: true}); err == nil && site.WriteSite(filepath.Join(dir, "site")) == nil {
+	if site, err := page.Open(t.Context(), []string{path}, page.Options{Features: pagedata.Features{}, Private: true}); err == nil && site.WriteSite(filepath.Join(dir, "site")) == nil {
 		collect("the site", filepath.WalkDir(dir, func(file string, _ os.DirEntry, _ error) error {
 			if strings.HasSuffix(file, ".html") {
 				html, _ := os.ReadFile(file)

@@ -16,9 +16,8 @@ import (
 // Hosts returns the nodes' addresses. The private ones are those that they use among themselves.
 func (t Target) Hosts(private bool) ([]string, error) {
 	selection := t.Nodes
-	t.Nodes = ""                                              // it is checked below, where it may name no client
-	t.Env.Vars = append(slices.Clone(t.Env.Vars), "CLIENTS=") // the nodes' addresses do not depend on the clients
-	c, err := t.resolve(lastCluster)
+	t.Nodes = "" // it is checked below, where it may name no client
+	c, err := t.resolve(lastNodes)
 	if err != nil {
 		return nil, err
 	}

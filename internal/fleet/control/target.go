@@ -118,6 +118,8 @@ const (
 	allHosts scope = iota
 	// lastCluster is the product's cluster as it was started, even if it has been stopped since.
 	lastCluster
+	// lastNodes is lastCluster for a request that uses no client, so that CLIENTS need not fit the inventory.
+	lastNodes
 	// currentCluster is the one that runs, or else the one that a start would create.
 	currentCluster
 )
@@ -155,7 +157,7 @@ func (t Target) resolve(within scope) (*cluster, error) {
 		}
 		c.stateDir = c.runDir
 	}
-	if given.clients > 0 {
+	if given.clients > 0 && within != lastNodes {
 		inv, err = inv.WithClients(given.clients)
 	}
 	if err == nil && within != allHosts {
