@@ -65,7 +65,7 @@ func (c *Command) Save(asked option.Set, result render.Result, status error) err
 	}
 	r.Repeat, r.Lacks = plan.Line(hide)
 	if result == nil {
-		r.Answer, r.Blocks = "No result after "+plural.Count(len(runs), "run")+".", saved.Blocks(render.Table(p.medians()).Document(), hide)
+		r.Answer, r.Blocks = "No result after "+plural.Count(len(runs), "run")+".", saved.Blocks(render.Document{p.medians()}, hide)
 	} else {
 		r.Answer, r.Blocks = hide(p.answer(result.Document())), saved.Blocks(result.Document(), hide)
 	}

@@ -9,16 +9,16 @@ import (
 	"raftrig/internal/analysis/swept"
 	"raftrig/internal/render"
 	"raftrig/internal/render/terminal"
-	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
+	"raftrig/internal/results/table"
 	"raftrig/sweep/ladder"
 )
 
 // Previewer is a Strategy with its own table of the results so far, instead of the medians of each load.
 type Previewer interface {
-	// SoFar returns a header and rows. They have only figures, because a test that is repeated
+	// SoFar returns a table that has only figures, because a test that is repeated
 	// after every run loses its false-positive rate, and a later run can still fail a check.
-	SoFar() [][]string
+	SoFar() table.Table
 }
 
 // soFar returns the results so far as a terminal shows them.
@@ -26,15 +26,15 @@ func (p *Plan) soFar() terminal.Panel {
 	if !slices.ContainsFunc(p.Subjects, func(s *Subject) bool { return s.Results != nil }) {
 		return terminal.Panel{}
 	}
-	table := p.medians
+	preview := p.medians
 	if own, ok := p.Strategy.(Previewer); ok {
-		table = own.SoFar
+		preview = own.SoFar
 	}
-	return render.Panel("Results so far (preliminary):", table())
+	return render.Panel("Results so far (preliminary):", preview().Print())
 }
 
 // medians has a row for each subject, kind of run and load.
-func (p *Plan) medians() [][]string {
+func (p *Plan) medians() table.Table {
 	scheduled := p.Sheet != nil // its kinds only number the repeats
 	kindOf := func(r Result) string {
 		if scheduled || strings.HasPrefix(r.Kind, "{") { // JSON is for the log
@@ -42,7 +42,7 @@ func (p *Plan) medians() [][]string {
 		}
 		return r.Kind
 	}
-	table := [][]string{{"median of", "load", "runs", "req/s", "p50", "p99", ""}}
+	t := table.Table{Header: []string{"median of", "load", "runs", "req/s", "p50", "p99", ""}}
 	for _, s := range p.Subjects {
 		groups := rank.GroupBy(s.Results, func(r Result) [2]string { return [2]string{kindOf(r), r.Row.Load()} })
 		if scheduled {
@@ -50,14 +50,12 @@ func (p *Plan) medians() [][]string {
 		}
 		for _, runs := range groups {
 			rows := Rows(runs)
-			table = append(table, []string{
-				strings.TrimSpace(s.Name + " " + kindOf(runs[0])), rows[0].Load(), fmt.Sprint(len(rows)),
-				fmt.Sprintf("%.0f", results.Median(results.Map(rows, func(r ladder.Row) float64 { return r.Achieved }))),
-				swept.Text(50, rows...), swept.Text(99, rows...), remarks(runs, rows),
-			})
+			t.Add([]string{strings.TrimSpace(s.Name + " " + kindOf(runs[0])), rows[0].Load(), fmt.Sprint(len(rows))},
+				table.Cell{swept.Achieved(rows...)}, table.Cell{swept.Measure(table.P50, rows...)}, table.Cell{swept.Measure(table.P99, rows...)},
+				table.Plain(remarks(runs, rows)))
 		}
 	}
-	return table
+	return t
 }
 
 // remarks says what limits the figures of some runs, the gravest first, and what their faults cost.

@@ -39,9 +39,9 @@ type Report struct {
 	Paths []string
 	// Effects has every tested figure, and whether B is better or worse. Medians are those of
 	// each load, with CPU time, syncs and bytes.
-	Effects              table.Table
-	Medians, Differences render.Table
-	Notes                render.Notes
+	Effects, Medians table.Table
+	Differences      render.Table
+	Notes            render.Notes
 }
 
 // Document implements render.Result.
@@ -245,8 +245,8 @@ func Alike(paths []string, runs iter.Seq[stats.Run], allow []string) ([]record.D
 
 // medians of both sides at each load, closed ones by threads, then open ones by
 // rate; notes name bounds, and the loads of only one side. It sorts the sets.
-func medians(paths []string, rest sets) (rows render.Table, notes []string) {
-	rows = [][]string{{"load", "figure", "A median", "from..to", "B median", "from..to", "B - A"}}
+func medians(paths []string, rest sets) (t table.Table, notes []string) {
+	t.Header = []string{"load", "figure", "A median", "from..to", "B median", "from..to", "B - A"}
 	less := func(x, y *ladder.Row) bool {
 		return cmp.Or(cmp.Compare(x.Offered, y.Offered), cmp.Compare(x.Threads, y.Threads)) < 0
 	}
@@ -284,26 +284,34 @@ func medians(paths []string, rest sets) (rows render.Table, notes []string) {
 			uses := func(r ladder.Row) bool { return m.Of(r) > 0 }
 			return !slices.ContainsFunc(sides[0].Rows, uses) && !slices.ContainsFunc(sides[1].Rows, uses)
 		})
-		rows = append(rows, medianRows(load, sides, append(complete, used...))...)
+		t.Rows = append(t.Rows, medianRows(load, sides, append(complete, used...))...)
 	}
-	return rows, notes
+	return t, notes
 }
 
+// medianChange is that from the median of A to the median of B.
+var medianChange = table.Figure{Key: "percent", Unit: table.Percent, Format: table.Format{Notation: table.Change, Decimals: 1, Suffix: " %"}}
+
 // medianRows has a row for each metric that both sides have.
-func medianRows(load string, sides [2]zone.Point, metrics []stats.Metric) (rows [][]string) {
+func medianRows(load string, sides [2]zone.Point, metrics []stats.Metric) (rows []table.Row) {
 	for _, m := range metrics {
-		if a, b := sides[0].Values(m.Of), sides[1].Values(m.Of); len(a) > 0 && len(b) > 0 {
-			change := fmt.Sprintf("%+.1f %%", 100*(results.Median(b)/results.Median(a)-1))
-			name, format := effect.Readable(m.Name)
-			rows = append(rows, slices.Concat([]string{load, name}, Spread(a, format), Spread(b, format), []string{change}))
+		if a, b := Measure(m, sides[0]), Measure(m, sides[1]); a.Known() && b.Known() {
+			change := medianChange.Samples([]float64{100 * (b.Median()/a.Median() - 1)})
+			rows = append(rows, table.Row{Settings: []string{load, a.Figure.Heading}, Cells: []table.Cell{{a}, a.Range(".."), {b}, b.Range(".."), {change}}})
 		}
 	}
 	return rows
 }
 
-// Spread formats the median and the range of ascending values.
-func Spread(v []float64, format func(float64) string) []string {
-	return []string{format(results.Median(v)), format(v[0]) + ".." + format(v[len(v)-1])}
+// Measure returns a metric of those runs of a load that have it.
+func Measure(m stats.Metric, p zone.Point) table.Value {
+	f := effect.FigureOf(m)
+	if m.Rank > 0 {
+		if v := swept.Latency(m.Rank, p.Rows...); v.Known() { // it has the bound
+			return f.With(v)
+		}
+	}
+	return f.With(results.Value{Samples: p.Values(m.Of)})
 }
 
 // Caveats says what the significance tests rest on, and which could not be made.
@@ -314,7 +322,7 @@ func Caveats(runs []stats.Run, alpha float64) (notes []string) {
 	}
 	for _, m := range stats.Tested() {
 		if !slices.ContainsFunc(found, func(d stats.Difference) bool { return d.Figure == m.Name }) {
-			name, _ := effect.Readable(m.Name)
+			name := effect.Readable(m.Name)
 			notes = append(notes, name+" was not tested: too few runs acknowledged enough requests")
 		}
 	}

@@ -37,9 +37,9 @@ func TestLargeSetsAllocation(t *testing.T) {
 	if n := after.TotalAlloc - before.TotalAlloc; err != nil || !raceDetector && n > 10*uint64(size) {
 		t.Fatalf("%v; allocated %d bytes for %d", err, n, size)
 	}
-	got := fmt.Sprint(report.Medians, report.Notes)
+	got := fmt.Sprint(report.Medians.Print(), report.Notes)
 	for _, want := range []string{"[10k p50 600 us 600 us..600 us 660 us 660 us..660 us +10.0 %]", "[20k achieved /s 20000 ", "no verdict"} {
-		if !strings.Contains(got, want) || len(report.Medians) != 7 {
+		if !strings.Contains(got, want) || len(report.Medians.Print()) != 7 {
 			t.Errorf("no %q in %s", want, got)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/table"
-	"raftrig/internal/text/display"
 	"raftrig/sweep/ladder"
 )
 
@@ -38,7 +37,7 @@ func (all Figures) Table() table.Table {
 func (f Figure) sides() (a, b table.Value) {
 	complete := results.Where(f.pairs, func(x [2]ladder.Row) bool { return !math.IsNaN(f.metric.Of(x[0]) + f.metric.Of(x[1])) })
 	side := func(i int) table.Value {
-		return figureOf(f.metric).With(results.Pool(complete, func(x [2]ladder.Row) (results.Sample, bool) {
+		return FigureOf(f.metric).With(results.Pool(complete, func(x [2]ladder.Row) (results.Sample, bool) {
 			if f.metric.Rank > 0 {
 				return x[i].LatencySample(f.metric.Rank)
 			}
@@ -48,8 +47,8 @@ func (f Figure) sides() (a, b table.Value) {
 	return side(0), side(1)
 }
 
-// figureOf leaves bounds unmarked, because the notes below the table list them.
-func figureOf(m stats.Metric) table.Figure {
+// FigureOf declares a metric for a table. It leaves bounds unmarked, because the notes below the table list them.
+func FigureOf(m stats.Metric) table.Figure {
 	if m.Rank > 0 {
 		return table.Percentile(results.All, m.Rank).In(table.Format{Notation: table.Latency, Marks: table.Unmarked})
 	}
@@ -60,13 +59,8 @@ func figureOf(m stats.Metric) table.Figure {
 	return f
 }
 
-// Readable returns a metric's name and format for people. A latency gets its unit with each value.
-func Readable(metric string) (name string, format func(float64) string) {
-	if name, isLatency := strings.CutSuffix(metric, " us"); isLatency {
-		return name, display.Latency
-	}
-	return metric, Number
-}
+// Readable returns a metric's name for people. A latency loses its unit, which comes with each value.
+func Readable(metric string) string { return strings.TrimSuffix(metric, " us") }
 
 // Conclusion names the significant changes, in a sentence per result.
 func (all Figures) Conclusion() (lines []string) {
@@ -74,7 +68,7 @@ func (all Figures) Conclusion() (lines []string) {
 		var changes []string
 		for _, f := range all {
 			if f.Result == result {
-				name, _ := Readable(f.Figure)
+				name := Readable(f.Figure)
 				changes = append(changes, fmt.Sprintf("%s (%s%%)", name, Percent(f.Percent)))
 			}
 		}

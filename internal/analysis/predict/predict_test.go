@@ -182,7 +182,7 @@ func TestBoundsRespectMeasurements(t *testing.T) {
 	}
 	f := rs.Fit()[0]
 	for rtt, want := range map[float64]string{40: "at least 10k/s", 60: "16.5k/s", 100: "10k/s"} {
-		if e := f.Evaluate(Point{rtt, 2, 2000}); ceilingText(e.Ceiling, e.AtLeast) != want {
+		if e := f.Evaluate(Point{rtt, 2, 2000}); e.ceiling().String() != want {
 			t.Errorf("RTT %v ms: %+v", rtt, e)
 		}
 	}
@@ -234,7 +234,7 @@ func TestHeldOutErrors(t *testing.T) {
 	if err := rs.HoldOut(fits, slower.once(unseen)); err != nil || *fits[0].P50 != before {
 		t.Fatal(err)
 	}
-	if got := fits[0].Predict(unseen).Errors.String(); got != "25% / 24% / 10%" {
+	if got := fits[0].Predict(unseen).Errors.cell().String(); got != "25% / 24% / 10%" {
 		t.Error(got)
 	}
 	if text := HeldOut(fits).Markdown(); !strings.Contains(text, "0 of 2 medians are within the target of 10%, and 1 of 1 ceilings") {

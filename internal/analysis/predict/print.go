@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/render"
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/listing"
 )
 
@@ -90,7 +90,7 @@ func Answer(fits []*Fit, q Question) (render.Result, error) {
 		return cmp.Or(cmp.Compare(a.Fit.Setup.Frontend, b.Fit.Setup.Frontend), cmp.Compare(cmp.Or(a.P50MS, 1e18), cmp.Or(b.P50MS, 1e18)))
 	})
 	return render.With(value, render.Document{
-		render.Heading(fmt.Sprintf("Predicted for %s %s", q.options(), q.load())), q.rows(all),
+		render.Heading(fmt.Sprintf("Predicted for %s %s", q.options(), q.load())), q.table(all),
 		render.Notes(append(notes(all, q.Source), q.Notes...)),
 		render.Heading("To measure it"), render.Code(commands),
 	}), nil
@@ -107,24 +107,49 @@ type answer struct {
 	Notes       []string     `json:"notes,omitempty"`
 }
 
-func (q Question) rows(all []Prediction) render.Table {
-	rows := [][]string{{"product", "front end", "p50", "p99", "ceiling", "limited by", "at this rate", "error"}}
+// The figures of a prediction.
+var (
+	inMillis    = table.Format{Notation: table.Significant, Suffix: " ms"}
+	inPerSecond = table.Format{Notation: table.SignificantRate, Suffix: "/s"}
+
+	predictedP50 = table.Figure{Key: "p50_ms", Unit: table.Millis, Format: inMillis, Better: table.Lower}
+	predictedP99 = table.Figure{Key: "p99_ms", Unit: table.Millis, Format: inMillis, Better: table.Lower}
+	latencyFloor = table.Figure{Key: "floor_ms", Unit: table.Millis, Format: inMillis}
+	errorShare   = table.Figure{Key: "error", Unit: table.Ratio, Format: table.Format{Times: 100, Suffix: "%"}, Better: table.Lower}
+)
+
+// estimate is unknown for 0.
+func estimate(f table.Figure, x float64) table.Value {
+	v := f.Positive(x)
+	v.Estimate = true
+	return v
+}
+
+func (e Prediction) ceiling() table.Value {
+	return estimate(table.Ceiling.In(inPerSecond), e.Ceiling).Bounded(results.AtLeast.If(e.AtLeast))
+}
+
+func (q Question) table(all []Prediction) table.Table {
+	loadHeading := "at this rate"
+	if q.Rate == 0 {
+		loadHeading = "one client"
+	}
+	t := table.Table{Header: []string{"product", "front end", "p50", "p99", "ceiling", "limited by", loadHeading, "error"}}
 	for _, e := range all {
-		p50 := latencyText(e.P50MS, "-")
+		p50, load := table.Cell{estimate(predictedP50, e.P50MS)}, table.Plain(e.Load)
 		if slices.Contains(e.Withheld, figureP50) {
-			p50 = "floor " + milliseconds(q.floorMS())
+			p50 = table.Cell{table.Text("floor "), latencyFloor.Number(q.floorMS())}
 		}
 		if q.Rate == 0 {
-			rows[0][6], e.Load = "one client", ceilingText(e.Throughput, false)
+			load = table.Cell{estimate(table.Throughput.In(inPerSecond), e.Throughput)}
 		}
 		if e.Cold {
 			e.Product += " (cold)"
 		}
-		rows = append(rows, []string{e.Product, e.Fit.Setup.Frontend,
-			p50, latencyText(e.P99MS, "-"), ceilingText(e.Ceiling, e.AtLeast),
-			cmp.Or(e.LimitedBy, "-"), e.Load, e.Errors.String()})
+		t.Add([]string{e.Product, e.Fit.Setup.Frontend},
+			p50, table.Cell{estimate(predictedP99, e.P99MS)}, table.Cell{e.ceiling()}, table.Plain(cmp.Or(e.LimitedBy, "-")), load, e.Errors.cell())
 	}
-	return rows
+	return t
 }
 
 // notes say how far the predictions can be trusted.
@@ -176,13 +201,14 @@ func notes(all []Prediction, source string) (sentences []string) {
 	return sentences
 }
 
-func (e Errors) String() string {
-	return listing.JoinFunc([]*float64{e.P50, e.P99, e.Ceiling}, " / ", func(share *float64) string {
+// cell has those of p50, p99 and the ceiling.
+func (e Errors) cell() table.Cell {
+	return table.Join(" / ", results.Map([]*float64{e.P50, e.P99, e.Ceiling}, func(share *float64) table.Cell {
 		if share == nil {
-			return "-"
+			return table.Unknown()
 		}
-		return fmt.Sprintf("%.0f%%", 100**share)
-	})
+		return table.Cell{errorShare.Number(*share)}
+	})...)
 }
 
 func reasons(counts map[string]int) string {
@@ -197,23 +223,11 @@ func latencyText(ms float64, none string) string {
 	return milliseconds(ms)
 }
 
-func ceilingText(rate float64, atLeast bool) string {
-	if rate == 0 {
-		return "-"
-	}
-	return results.AtLeast.If(atLeast).Mark(perSecond(rate))
-}
+func digits(v float64) string { return table.Format{Notation: table.Significant}.Number(v) }
 
-func digits(v float64) string { return strconv.FormatFloat(significant(v, 3), 'f', -1, 64) }
+func milliseconds(ms float64) string { return inMillis.Number(ms) }
 
-func milliseconds(ms float64) string { return digits(ms) + " ms" }
-
-func perSecond(rate float64) string {
-	if rate >= 1e3 {
-		return digits(rate/1e3) + "k/s"
-	}
-	return digits(rate) + "/s"
-}
+func perSecond(rate float64) string { return inPerSecond.Number(rate) }
 
 func span(least, most float64, format func(float64) string) string {
 	if least == most {

@@ -40,6 +40,12 @@ func MeasureFurther(all ...ladder.Row) table.Values {
 	return table.Known(results.Map(Further(all...), func(f table.Figure) table.Value { return Measure(f, all...) }))
 }
 
+// Achieved is the rate of the answered requests, as a bare number.
+func Achieved(all ...ladder.Row) table.Value {
+	v := results.Pool(all, func(r ladder.Row) (results.Sample, bool) { return r.Sample(r.Achieved), true })
+	return table.Throughput.In(table.Format{Marks: table.Unmarked}).With(v)
+}
+
 // Text formats a percentile with its bound and its unit, as in ">=11.5 s". An unknown one is a dash.
 func Text(rank float64, all ...ladder.Row) string { return Format(Latency(rank, all...)) }
 

@@ -100,7 +100,7 @@ func (p Point) Measure(f table.Figure) table.Value {
 }
 
 func (p Point) achieved() table.Value {
-	v := table.Throughput.In(table.Format{Marks: table.Unmarked}).With(results.Pool(p.Rows, func(r ladder.Row) (results.Sample, bool) { return r.Sample(r.Achieved), true }))
+	v := swept.Achieved(p.Rows...)
 	v.Invalid = p.Invalid()
 	return v
 }
@@ -135,7 +135,9 @@ func (p Point) Result() string {
 	return text
 }
 
-func (p Point) floor() string { return swept.Text(50, p.Rows...) + " at " + ladder.FormatRate(p.Rate) }
+func (p Point) floor() table.Cell {
+	return table.Cell{p.Measure(table.P50), table.Text(" at "), rateOf(floorRate, &p.Rate)}
+}
 
 // describe names only the symptoms that the sweep has reached.
 func (k Knee) describe() string {
@@ -171,61 +173,86 @@ func settings(z Zone) string {
 	return text
 }
 
-// Table has a row per zone below a header, for people.
-func Table(zones []Zone) render.Table {
-	rows := [][]string{{"product", "comfort zone", "p50 / p99 there", "p50 floor", "knee", "max sustained", "first rate that fails, and why"}}
-	for _, z := range zones {
-		row := []string{z.Product, FormatEdge(z.Edge, z.LowerBound), "-", "-", formatRate(z.Knee.Rate), fmt.Sprintf("%.0f/s", z.MaxSustained.Achieved), "-"}
-		if z.InvalidEdge() {
-			row[1] += InvalidMark
-		}
-		if p := z.AtEdge; p != nil {
-			row[2] = swept.Text(50, p.Rows...) + " / " + swept.Text(99, p.Rows...)
-		} else if z.Undecided() {
-			row[1] = record.NotDecided
-		}
-		if p := z.Floor; p != nil {
-			row[3] = p.floor()
-		}
-		if p := z.FirstFailing; p != nil {
-			row[6] = fmt.Sprintf("%s: %s", ladder.FormatRate(p.Rate), p.Why())
-		}
-		rows = append(rows, row)
-	}
-	return rows
+// The landmarks of a zone.
+var (
+	edgeRate     = landmark("edge_per_s")
+	floorRate    = landmark("floor_per_s")
+	kneeRate     = landmark("knee_per_s")
+	maxSustained = table.Figure{Key: "max_sustained_per_s", Unit: table.PerSecond, Format: table.Format{Suffix: "/s"}, Better: table.Higher}
+)
+
+func landmark(key string) table.Figure {
+	return table.Figure{Key: key, Unit: table.PerSecond, Format: table.Format{Notation: table.ExactRate, Marks: table.SpacedRelations}, Better: table.Higher}
 }
 
-// CSVTable has a row per zone below a header, for programs.
-func CSVTable(zones []Zone) render.Table {
-	rows := [][]string{{
+// rateOf is unknown for nil.
+func rateOf(f table.Figure, rate *int64) table.Value {
+	if rate == nil {
+		return table.Value{Figure: f}
+	}
+	return f.Number(float64(*rate))
+}
+
+func (z Zone) edge() table.Value {
+	v := rateOf(edgeRate, z.Edge).Bounded(results.AtLeast.If(z.LowerBound))
+	v.Invalid = z.InvalidEdge()
+	return v
+}
+
+// Table has a row per zone, for people.
+func Table(zones []Zone) table.Table {
+	t := table.Table{Header: []string{"product", "comfort zone", "p50 / p99 there", "p50 floor", "knee", "max sustained", "first rate that fails, and why"}}
+	for _, z := range zones {
+		edge, latency, floor, failing := table.Cell{z.edge()}, table.Unknown(), table.Unknown(), table.Unknown()
+		if z.InvalidEdge() {
+			edge = edge.Then(InvalidMark)
+		}
+		if p := z.AtEdge; p != nil {
+			latency = table.Cell{p.Measure(table.P50), table.Text(" / "), p.Measure(table.P99)}
+		} else if z.Undecided() {
+			edge = table.Plain(record.NotDecided)
+		}
+		if z.Floor != nil {
+			floor = z.Floor.floor()
+		}
+		if p := z.FirstFailing; p != nil {
+			failing = table.Cell{rateOf(table.FailedRate, &p.Rate)}.Then(": " + p.Why())
+		}
+		t.Add([]string{z.Product}, edge, latency, floor, table.Cell{rateOf(kneeRate, z.Knee.Rate)}, table.Cell{maxSustained.Number(z.MaxSustained.Achieved)}, failing)
+	}
+	return t
+}
+
+// csvCell has all digits of a value, without a unit or a mark. It is empty if the value is unknown.
+func csvCell(v table.Value) table.Cell {
+	if !v.Known() {
+		return nil
+	}
+	return table.Cell{v.In(table.Format{Notation: table.AllDigits, Marks: table.Unmarked})}
+}
+
+// CSVTable has a row per zone, for programs.
+func CSVTable(zones []Zone) table.Table {
+	t := table.Table{Header: []string{
 		"file", "product", "edge", "lower_bound", "p50_us", "p99_us", "floor_us", "floor_rate",
 		"knee", "knee_p50", "knee_tail", "knee_throughput", "max_sustained", "first_failing", "why",
 	}}
-	// What there is none of is empty.
-	whole := func(r *int64) string {
-		if r == nil {
-			return ""
-		}
-		return strconv.FormatInt(*r, 10)
-	}
-	real := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 	for _, z := range zones {
-		row := []string{z.File, z.Product, whole(z.Edge), strconv.FormatBool(z.LowerBound), "", "", "", "",
-			whole(z.Knee.Rate), whole(z.Knee.P50), whole(z.Knee.Tail), whole(z.Knee.Throughput), real(z.MaxSustained.Achieved), "", ""}
+		var p50, p99, floor, floorAt, failing, why table.Cell
 		if p := z.AtEdge; p != nil {
-			if row[4] = real(p.P50US); p.P99US > 0 {
-				row[5] = real(p.P99US)
-			}
+			p50, p99 = csvCell(table.P50.Number(p.P50US)), csvCell(table.P99.Positive(p.P99US))
 		} else if z.Undecided() {
-			row[14] = z.Points[0].Why()
+			why = table.Plain(z.Points[0].Why())
 		}
 		if p := z.Floor; p != nil {
-			row[6], row[7] = real(p.P50US), whole(&p.Rate)
+			floor, floorAt = csvCell(table.P50.Number(p.P50US)), csvCell(rateOf(floorRate, &p.Rate))
 		}
 		if p := z.FirstFailing; p != nil {
-			row[13], row[14] = whole(&p.Rate), p.Why()
+			failing, why = csvCell(rateOf(table.FailedRate, &p.Rate)), table.Plain(p.Why())
 		}
-		rows = append(rows, row)
+		knee := func(rate *int64) table.Cell { return csvCell(rateOf(kneeRate, rate)) }
+		t.Add([]string{z.File, z.Product}, csvCell(z.edge()), table.Plain(strconv.FormatBool(z.LowerBound)), p50, p99, floor, floorAt,
+			knee(z.Knee.Rate), knee(z.Knee.P50), knee(z.Knee.Tail), knee(z.Knee.Throughput), csvCell(maxSustained.Number(z.MaxSustained.Achieved)), failing, why)
 	}
-	return rows
+	return t
 }

@@ -86,7 +86,7 @@ func zoneVerb(e env, f *flag.FlagSet, args []string) error {
 			d = append(d, render.Notes(z.Change.Lines(false)))
 		}
 	}
-	return render.Write(e.stdout, format, render.Composed{Value: explained, Text: d, Rows: zone.CSVTable(zones)})
+	return render.Write(e.stdout, format, render.Composed{Value: explained, Text: d, Rows: zone.CSVTable(zones).Print()})
 }
 
 // throughputFlags defines the limits within which a rate is sustained.

@@ -6,6 +6,7 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/proof"
+	"raftrig/internal/results/table"
 	"raftrig/internal/text/plural"
 	"raftrig/record"
 )
@@ -27,7 +28,7 @@ func (d *Product) Uncertainty() string {
 func (d *Product) Records() []*record.Run { return d.all }
 
 // SoFar returns a narrow table of an unfinished plan's runs. It counts the same runs as Print.
-func SoFar(runs []*record.Run) [][]string {
+func SoFar(runs []*record.Run) table.Table {
 	d := &Product{all: runs}
 	d.sum()
 	head := "fault, in seconds"
@@ -36,11 +37,12 @@ func SoFar(runs []*record.Run) [][]string {
 	} else if !slices.ContainsFunc(runs, results.CountsFaults) {
 		head += " (INVALID runs)"
 	}
-	rows := [][]string{{head, "n", "outage", "elected", "worst", "caught up"}}
+	t := table.Table{Header: []string{head, "n", "outage", "elected", "worst", "caught up"}}
+	median := func(seconds []float64) table.Cell { return table.Cell{outageTime.Samples(seconds)} }
 	for _, c := range d.Faults {
 		if len(c.OutageS) > 0 {
-			rows = append(rows, []string{c.Fault, fmt.Sprint(len(c.OutageS)), middle(c.OutageS), middle(c.ElectedS), c.worst().String(), middle(c.CaughtUpS)})
+			t.Add([]string{c.Fault, fmt.Sprint(len(c.OutageS))}, median(c.OutageS), median(c.ElectedS), c.worst(), median(c.CaughtUpS))
 		}
 	}
-	return rows
+	return t
 }

@@ -36,17 +36,20 @@ const (
 	RoundedUp   Notation = "rounded-up"   // 0.77 for 0.761, so that an upper bound stays one
 	RoundedDown Notation = "rounded-down" // 0.76 for 0.769
 	Change      Notation = "change"       // +12.5
+	AllDigits   Notation = "all-digits"   // 1234.56789
 
 	TwoDigits    Notation = "2-digits"        // 0.25, 2.5, 1234
 	ThreeDigits  Notation = "3-digits"        // 0.25, 2.54, 1234, and a dash for 0
 	PaddedDigits Notation = "3-digits-padded" // 0.250, 2.54, 1234
+	Significant  Notation = "3-significant"   // 0.25, 2.54, 1230
 	Hundredths   Notation = "hundredths"      // 0.25, 2.54, 12.3, 1234.5
 	Amount       Notation = "amount"          // 0.25, 120, 1.2k: two significant digits, down to a thousandth
 
-	Rate      Notation = "rate"       // 12, 850, 12.3k
-	SmallRate Notation = "small-rate" // 0.25, 850, 12.3k
-	ShortRate Notation = "short-rate" // 12, 850, 12k
-	ExactRate Notation = "exact-rate" // 12, 850, 12.345k
+	Rate            Notation = "rate"             // 12, 850, 12.3k
+	SmallRate       Notation = "small-rate"       // 0.25, 850, 12.3k
+	ShortRate       Notation = "short-rate"       // 12, 850, 12k
+	ExactRate       Notation = "exact-rate"       // 12, 850, 12.345k
+	SignificantRate Notation = "significant-rate" // 12.3, 850, 1230k
 
 	// These take microseconds, and choose their unit.
 	Latency     Notation = "latency"      // 537 us, 1.40 ms
@@ -116,6 +119,12 @@ func (n Notation) write(x float64, decimals int) string {
 		return shortest(math.Floor(x*math.Pow10(decimals)) / math.Pow10(decimals))
 	case Change:
 		return fmt.Sprintf("%+.*f", decimals, x)
+	case AllDigits:
+		return shortest(x)
+	case Significant:
+		return significant(x)
+	case SignificantRate:
+		return significantRate(x)
 	case TwoDigits:
 		return twoDigits(x)
 	case ThreeDigits:
@@ -174,6 +183,18 @@ func threeDigits(x float64) string {
 		return fixed(x, 0)
 	}
 	return strconv.FormatFloat(x, 'g', 3, 64)
+}
+
+func significant(x float64) string {
+	rounded, _ := strconv.ParseFloat(fmt.Sprintf("%.3g", x), 64) // Sprintf writes only valid numbers
+	return shortest(rounded)
+}
+
+func significantRate(perS float64) string {
+	if perS >= 1000 {
+		return significant(perS/1e3) + "k"
+	}
+	return significant(perS)
 }
 
 func paddedDigits(x float64) string {

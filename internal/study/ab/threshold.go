@@ -154,6 +154,6 @@ func (r *thresholdResult) conclusion() []string {
 
 // readable is a metric's name in a sentence, which has no use for its unit.
 func readable(metric string) string {
-	name, _ := effect.Readable(metric)
+	name := effect.Readable(metric)
 	return name
 }

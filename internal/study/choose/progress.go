@@ -10,9 +10,9 @@ import (
 	"raftrig/internal/analysis/ratesearch"
 	"raftrig/internal/analysis/swept"
 	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/internal/study"
 	"raftrig/record"
-	"raftrig/sweep/ladder"
 )
 
 // Progress implements study.Strategy.
@@ -114,21 +114,18 @@ func (c *Strategy) usual(phase string, least time.Duration) (runs int, length ti
 }
 
 // SoFar implements study.Previewer.
-func (c *Strategy) SoFar() [][]string {
-	rate := func(n int64) string {
-		if n == 0 {
-			return "-"
-		}
-		return ladder.FormatRate(n)
-	}
-	rows := [][]string{{"product", "runs", "highest rate met", "lowest missed", "failover"}}
+func (c *Strategy) SoFar() table.Table {
+	t := table.Table{Header: []string{"product", "runs", metRate.Heading, "lowest missed", table.Failover.Heading}}
 	for _, p := range c.products {
-		met, missed := p.highestMet(), cmp.Or(p.rates(ratesearch.Missed, searchPhases...)...)
-		row := []string{p.Product, fmt.Sprint(p.Runs), rate(met), rate(missed), p.outageCell().String()}
+		met := table.Cell{metRate.Positive(float64(p.highestMet()))}
+		missed := table.Cell{table.FailedRate.Positive(float64(cmp.Or(p.rates(ratesearch.Missed, searchPhases...)...)))}
 		if p.Broken != "" {
-			row[2], row[3] = "VIOLATED", "-"
+			met, missed = table.Plain("VIOLATED"), table.Unknown()
 		}
-		rows = append(rows, row)
+		t.Add([]string{p.Product, fmt.Sprint(p.Runs)}, met, missed, p.outageCell())
 	}
-	return rows
+	return t
 }
+
+// metRate is the highest at which a run has met the SLO, which is not yet confirmed.
+var metRate = table.Figure{Key: "highest_met_per_s", Heading: "highest rate met", Unit: table.PerSecond, Format: table.ConfirmedRate.Format, Better: table.Higher}

@@ -17,6 +17,7 @@ import (
 	"raftrig/internal/render"
 	"raftrig/internal/report"
 	"raftrig/internal/results/proof"
+	"raftrig/internal/results/table"
 	"raftrig/internal/run/safety"
 	"raftrig/internal/study"
 	"raftrig/internal/study/engine"
@@ -166,10 +167,10 @@ func (s *faultRuns) Progress(last *study.Result) string {
 	return fmt.Sprintf("%s  %s\n", s.Status(), faultcost.Worst(last.Run))
 }
 
-func (s *faultRuns) SoFar() [][]string {
+func (s *faultRuns) SoFar() table.Table {
 	runs := study.Records(s.Subject.Results)
 	if slices.Contains(runs, nil) {
-		return nil
+		return table.Table{}
 	}
 	return faultcost.SoFar(runs)
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"raftrig/internal/analysis/difference"
-	"raftrig/internal/analysis/effect"
 	"raftrig/internal/analysis/explain"
 	"raftrig/internal/analysis/stats"
 	"raftrig/internal/analysis/swept"
@@ -74,11 +73,10 @@ func (s *repeats) Report() (render.Result, error) {
 	}
 	counted, head := s.counted()
 	point := zone.Point{Rows: study.Rows(counted)}
-	rows := render.Table{{head, "median", "from..to"}}
-	for _, c := range stats.Metrics {
-		if v := point.Values(c.Of); len(v) == len(counted) {
-			name, format := effect.Readable(c.Name)
-			rows = append(rows, append([]string{name}, difference.Spread(v, format)...))
+	medians := table.Table{Header: []string{head, "median", "from..to"}}
+	for _, m := range stats.Metrics {
+		if v := difference.Measure(m, point); len(v.Samples) == len(counted) {
+			medians.Add([]string{v.Figure.Heading}, table.Cell{v}, v.Range(".."))
 		}
 	}
 	var lines render.Lines
@@ -98,7 +96,7 @@ func (s *repeats) Report() (render.Result, error) {
 		lines = append(lines, fmt.Sprintf("SLO %s: %s", runs[0].SLO.SLO, o))
 		runs = results.Map(runs, func(r *record.Run) *record.Run { return withRepeats(*r, o) })
 	}
-	return render.With(results.Map(runs, withFurther), render.Document{rows, slices.Concat(lines, furtherFigures(countedRuns), causes)}), study.MissedSLO(all)
+	return render.With(results.Map(runs, withFurther), render.Document{medians, slices.Concat(lines, furtherFigures(countedRuns), causes)}), study.MissedSLO(all)
 }
 
 // listedRun is a record in the JSON array, with the figures of table.Further.

@@ -8,7 +8,7 @@ import (
 	"raftrig/internal/analysis/effect"
 	"raftrig/internal/analysis/tuning"
 	"raftrig/internal/option"
-	"raftrig/internal/results"
+	"raftrig/internal/results/table"
 	"raftrig/internal/study"
 )
 
@@ -46,27 +46,30 @@ func (y *Strategy) Progress(last *study.Result) string {
 	case t.phase == light:
 		text = fmt.Sprintf("p50 %s ms, %s", effect.Number(t.Row.P50US/1e3), t.Row.Verdict)
 	default:
-		text = y.format(y.goal.figure(t.Run)) + ", " + t.Row.Verdict
+		text = y.goalCell(y.goal.figure(t.Run)).String() + ", " + t.Row.Verdict
 	}
 	return fmt.Sprintf("%s: %s: %s\n", y.stage(t.step), y.label(t.candidate), text)
 }
 
 // SoFar implements study.Previewer.
-func (y *Strategy) SoFar() [][]string {
-	rows := [][]string{{"candidate", "runs", "median in the race"}}
+func (y *Strategy) SoFar() table.Table {
+	t := table.Table{Header: []string{"candidate", "runs", "median in the race"}}
 	for _, c := range y.candidates() {
-		median := "-"
+		median := table.Unknown()
 		if len(c.Figures) > 0 {
-			median = y.format(results.Median(c.Figures))
+			median = y.goalCell(c.Figures...)
 		}
-		rows = append(rows, []string{cmp.Or(strings.Join(c.Changes, " "), "start"), fmt.Sprint(len(c.Figures) + c.Overloaded), median})
+		t.Add([]string{cmp.Or(strings.Join(c.Changes, " "), "start"), fmt.Sprint(len(c.Figures) + c.Overloaded)}, median)
 	}
-	return rows
+	return t
 }
 
-func (y *Strategy) format(figure float64) string {
+// goalCell has the median of some samples of the goal, as in "p99 1.20 ms".
+func (y *Strategy) goalCell(samples ...float64) table.Cell {
+	unit := tuning.Unit(y.goal.String())
+	f := table.Figure{Key: table.KeyOf(y.goal.heading()), Unit: table.Unit(unit), Format: effect.NumberFormat.Suffixed(" " + unit)}
 	if y.goal.maximizes() {
-		return effect.Number(figure) + " req/s"
+		return table.Cell{f.Samples(samples)}
 	}
-	return fmt.Sprintf("%v %s %s", y.goal, effect.Number(figure), tuning.Unit(y.goal.String()))
+	return table.Cell{table.Text(y.goal.String() + " "), f.Samples(samples)}
 }
