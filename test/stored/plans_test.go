@@ -21,7 +21,8 @@ func TestFinishedPlans(t *testing.T) {
 	c.copy("results/hashiraft", "5c05397/hashiraft")
 	c.copy("results/old", "88d88e6")
 	c.run(bin("raftrig"), "sweep", "report", "-o", "page.html", "results")
-	contains(t, c.read("page.html"), "sweep RATES=200,400")
+	contains(t, c.read("page.html"), "sweep stop RATES=200,400 REPEATS=1 KEYS=10 MEASURE=1s READS=0.5 WARMUP=0s",
+		"sweep stop RATES=200,400 REPEATS=1 WARMUP=0s MEASURE=1s NAME=old")
 	for dir, name := range map[string]string{"results/hashiraft/": "sweep", "results/old/": "old"} {
 		rows, plan := c.read(dir+name+".csv"), c.read(dir+name+".plan")
 		// The command fails without a cluster.
