@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"time"
 
@@ -24,6 +25,9 @@ func request() {
 func makeRequest(ctx context.Context, name string, args []string) error {
 	target, err := defaultTarget()
 	if err != nil {
+		return err
+	}
+	if target.Program, err = exec.LookPath("fleet"); err != nil { // this program serves no helper
 		return err
 	}
 	var netns control.NetnsRequest

@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 
 // fakeFleet only holds a lease, and at its end empties the file that the request names as Pending.
 const fakeFleet = `#!/bin/sh
-[ $1 = lease ] && echo held && : >"$(sed -n 's/.*"Pending":"\([^"]*\)".*/\1/p')"
+[ $1 = lease ] && echo held && : >"$(LC_ALL=C grep -ao '/[[:print:]]*/temporary')"
 `
 
 func TestScripts(t *testing.T) {
