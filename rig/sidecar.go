@@ -23,7 +23,7 @@ func (c sidecar) start(ctx context.Context, s Streams) error {
 	if c.desc.Name == "" {
 		return nil
 	}
-	return c.hosts.start(ctx, s.quiet(), nil, func(r *control.StartRequest) { r.Command = c.desc.Command })
+	return c.hosts.start(ctx, s.quiet(), nil, func(r *control.StartRequest) { r.Command, r.Ready = c.desc.Command, c.desc.Ready })
 }
 
 func (c sidecar) stop(ctx context.Context, s Streams) error {

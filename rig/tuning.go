@@ -110,6 +110,6 @@ func (t tuning) checkEffect(ctx context.Context, s tunable.Setting) error {
 func launchFingerprint(ctx context.Context, d *described) string {
 	config := d.template()
 	values, _ := d.variableValues(ctx, config.variables()) // a start reports the error
-	words := slices.Concat(d.desc.Server.Command, d.desc.Sidecar.Command, d.desc.Client.Flags)
+	words := slices.Concat(d.desc.Server.Command, d.desc.Sidecar.Command, d.desc.Sidecar.Ready, d.desc.Client.Flags)
 	return fmt.Sprint(strings.Join(words, "\x00"), config, values)
 }

@@ -176,9 +176,10 @@ func (w Window) Flags() []string {
 // Sidecar is a process that runs on the client's host while the nodes do, such as Aeron's media
 // driver. A Makefile calls it BESIDE. The Name is empty if there is none.
 type Sidecar struct {
-	Name      string
-	Command   []string
-	Leftovers []string
+	Name string
+	// Ready returns when the started Command is ready. It may be nil.
+	Command, Ready []string
+	Leftovers      []string
 }
 
 // Groups says how a node hosts several Raft groups.

@@ -38,7 +38,7 @@ func Parse(output, alias, root string) *Description {
 		Server:       r.server(),
 		Config:       r.config(),
 		Client:       r.client(),
-		Sidecar:      Sidecar{Name: r.text("beside"), Command: r.list("beside-cmd"), Leftovers: r.list("beside-left")},
+		Sidecar:      sidecarOf(r.text("beside"), r.list("beside-cmd"), r.list("beside-left")),
 		Groups:       r.groups(),
 		Targets:      parseTargets(parts[len(parts)-1]),
 		Options:      option.ParseVars(r.list("value")),
@@ -219,4 +219,13 @@ func withEnvironment(env, command []string) []string {
 	}
 	slices.Sort(assignments)
 	return slices.Clip(append(assignments, command...))
+}
+
+// sidecarOf takes the words of BESIDE_CMD: a command, and after "--" perhaps another that waits until it is ready.
+func sidecarOf(name string, words, leftovers []string) Sidecar {
+	s := Sidecar{Name: name, Command: words, Leftovers: leftovers}
+	if i := slices.Index(words, "--"); i >= 0 {
+		s.Command, s.Ready = words[:i:i], words[i+1:]
+	}
+	return s
 }
