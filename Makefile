@@ -60,6 +60,8 @@ bin/raftrig bin/fleet bin/detect bin/bench bin/http-client bin/aeron-model: FORC
 	@$(call program,$(stamp) ./cmd/$(@F))
 bin/common-client: FORCE | go
 	@$(call program,$(stamp) ./gateway/cmd/common-client)
+bin/test/dryrig: FORCE | go
+	@$(go-build) -o $@ $(stamp) ./internal/cmd/raftrigcmd/dryrig
 # Without the commit: the same code makes the same server, which says so.
 bin/%-server: FORCE | go
 	@cd $(FROM) && { $(call program,-buildvcs=false ./server); }

@@ -14,13 +14,11 @@ import (
 
 // dryRaftrig builds raftrig with a script in place of its fleet, and returns the program's path.
 var dryRaftrig = sync.OnceValues(func() (string, error) {
-	program := filepath.Join(scratch, "raftrig")
-	build := exec.Command("go", "build", "-trimpath", "-ldflags", "-w -X raftrig/record.Commit=dry", "-o", program, "./internal/cmd/raftrigcmd/dryrig")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0") // as make does, so that it reuses those packages
-	if out, err := build.CombinedOutput(); err != nil {
+	const program = "bin/test/dryrig"
+	if out, err := exec.Command("make", "-s", program).CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%w: %s", err, out)
 	}
-	return program, nil
+	return filepath.Abs(program)
 })
 
 // useDryRaftrig makes that the root's bin/raftrig.

@@ -73,7 +73,7 @@ func makeEach(products []string, target string) string {
 // buildStage builds the products, what their tests would otherwise build, and the binaries of jobs.
 func (r *runner) buildStage(products []string, jobs []*job) stage {
 	return stage{"build", "programs, servers and test binaries", func(ctx context.Context) ([]*job, error) {
-		line := "make -s build bin/detect bin/common-client bin/http-client PRODUCTS='" + strings.Join(products, " ") + "'; make -s -C example build"
+		line := "make -s build bin/detect bin/test/dryrig bin/common-client bin/http-client PRODUCTS='" + strings.Join(products, " ") + "'; make -s -C example build"
 		if slices.Contains(products, "braft") {
 			line += "; if command -v c++ >/dev/null; then make -s -C braft CXX=c++ null check-front; fi"
 		}
