@@ -128,7 +128,7 @@ func TestRefusedBeforeStarting(t *testing.T) {
 	if out := r.dry(false, "raftrig: RATES is missing", "-C hashiraft up sweep stop"); strings.Contains(out, "fleet [") {
 		t.Error(out)
 	}
-	r.raftrig(2, `^fleet \[start\]`+"\n"+`old.csv:2: `, "hashiraft", "up", "sweep", "RATES=1k", "NAME=old") // only the plan itself reads its rows
+	r.raftrig(2, `^fleet \[start\]`+"\n"+`another plan \(SIZE is unset, not 1k\)`, "hashiraft", "up", "sweep", "RATES=1k", "NAME=old") // only the client knows its knobs
 	r.raftrig(0, `\[-pull\] \[new/folder\]`, "hashiraft", "up", "client", "OUT=new/folder")
 	// The mode may come from elsewhere.
 	r.raftrig(0, `\[RATE=1000\]`, "hashiraft", "up", "client", "RATE=1000", "FLAGS=-mode open")
