@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -184,6 +185,9 @@ func TestReadsRefused(t *testing.T) {
 	}
 }
 
+// fewWritesRE matches the safety check of a run with fewer than 200 writes.
+var fewWritesRE = regexp.MustCompile(`each of 1?\d?\d acknowledged writes`)
+
 // A state machine that does to each tenth write what it should not, alike on all nodes,
 // is found by a run; a correct one passes.
 func TestFaults(t *testing.T) {
@@ -200,7 +204,15 @@ func TestFaults(t *testing.T) {
 		t.Run(fault, func(t *testing.T) {
 			p.Argv = append([]string{"env", "OPENRAFT_SERVER_FAULT=" + fault}, argv...)
 			c := clustertest.Start(t, p)
-			status, stdout, stderr := c.Client("", "-out", t.TempDir(), "-pace", "park", "-threads", "4", "-reads", "0.5", "-keys", "50", "-warmup", "0", "-measure", "1s")
+			run := func(window string) (status int, stdout, stderr string) {
+				return c.Client("", "-out", t.TempDir(), "-pace", "park", "-threads", "4", "-reads", "0.5", "-keys", "50", "-warmup", "0", "-measure", window)
+			}
+			status, stdout, stderr := run("1s")
+			if fault != "" && fewWritesRE.MatchString(stdout) && !strings.Contains(stdout, "VIOLATED: ") {
+				t.Logf("a busy host allowed too few writes for a read to meet a faulty one:\n%s", stdout)
+				c = clustertest.Start(t, p)
+				status, stdout, stderr = run("10s")
+			}
 			if fault != "" && status != 1 || strings.Contains(stdout, "VIOLATED: ") != (fault != "") || !strings.Contains(stdout, want) {
 				t.Errorf("exit status %d: %s%s", status, stdout, stderr)
 			}
