@@ -16,16 +16,16 @@ ask-commit = $(shell c=$$(git describe --always --abbrev=12 2>/dev/null) || { ec
 	git diff --quiet HEAD -- . ':!figures' ':!*.md' || c=$$c-dirty; echo "$$c")
 # A product may have a module or a repository of its own: its folder, and the one
 # whose bin/ gets the programs.
-FROM = $*
+FROM :=
 INTO := $(CURDIR)/
 # By exact version; go fetches and keeps it.
 BENCHSTAT := golang.org/x/perf/cmd/benchstat@v0.0.0-20260929162123-406019bb8b68
-TESTRUN := CGO_ENABLED=0 go run -trimpath ./internal/dev/testrun
+TESTRUN := . scripts/go-env.sh && go run ./internal/dev/testrun
 
 COMMANDS := help build demo calm compare predict recheck choose operations reproduce faults power figures report submit doctor version clean \
 	plan deploy extend env destroy node-rtt partition heal
 .DEFAULT_GOAL := help
-.PHONY: $(COMMANDS) products go dist install soak detect test test-slow lint bench bench-frontend table proto FORCE
+.PHONY: $(COMMANDS) products programs go dist install soak detect test test-slow lint bench bench-frontend table proto FORCE
 
 $(COMMANDS): bin/raftrig
 	@[ -x bin/raftrig ] || $(MAKE) --no-print-directory -s bin/raftrig # after clean
@@ -46,27 +46,23 @@ $(foreach p,$(GATEWAY) $(NATIVE) example,$(eval $(call product-verbs,$(p))))
 $(foreach p,$(filter $(GATEWAY) $(NATIVE) example,$(if $(rig-help-goals),,$(MAKECMDGOALS))),$(error \
 	$(p) is a product, not a target: use make -C $(p) COMMAND))
 
-# program,ARGUMENTS builds a static program, and again in bin/FLEET_ARCH/ for hosts of another
-# architecture. Without go's cache, the first build of a program takes a minute or more.
-go-build = CGO_ENABLED=0 go build -trimpath
-program = [ -e $(INTO)$@ ] || echo "building $@" >&2; $(call rig-ours,$(INTO)$@) && $(go-build) -o $(INTO)$@ $(1) \
-	$(if $(filter-out bin/raftrig bin/detect bin/bench,$@),$(if $(FLEET_ARCH),&& $(call cross,$(1))))
-cross = $(call rig-ours,$(INTO)bin/$(call quote,$(FLEET_ARCH))/$(@F)) && \
-	GOARCH=$(call quote,$(FLEET_ARCH)) $(go-build) -o $(INTO)bin/$(call quote,$(FLEET_ARCH))/$(@F) $(1)
-# Debug information would take half of the time to link.
-stamp = -ldflags $(call quote,-w -X raftrig/record.Commit=$(COMMIT))
+# go-programs,FILES builds those programs of bin/ together.
+go-programs = FLEET_ARCH=$(call quote,$(FLEET_ARCH)) $(CURDIR)/scripts/go-programs.sh \
+	$(INTO) $(call quote,$(FROM)) $(call quote,$(COMMIT)) $(call split,$(1))
 
-bin/raftrig bin/fleet bin/detect bin/bench bin/http-client bin/aeron-model: FORCE | go
-	@$(call program,$(stamp) ./cmd/$(@F))
-bin/common-client: FORCE | go
-	@$(call program,$(stamp) ./gateway/cmd/common-client)
-bin/test/dryrig: FORCE | go
-	@$(go-build) -o $@ $(stamp) ./internal/cmd/raftrigcmd/dryrig
-# Without the commit: the same code makes the same server, which says so.
+programs: | go
+	@$(call go-programs,$(PROGRAMS))
+# The demo's programs are compiled beside raftrig, whose last packages would leave a core idle.
+beside :=
+demo calm: beside = $(if $(rig-help-goals),,$(foreach p,bin/fleet bin/hashiraft-client bin/hashiraft-server,$(if $(wildcard $(p)),,$(p))))
+bin/raftrig: FORCE | go
+	@$(call go-programs,$@ $(beside))
+bin/fleet bin/detect bin/bench bin/aeron-model bin/test/dryrig: FORCE | go
+	@$(call go-programs,$@)
 bin/%-server: FORCE | go
-	@cd $(FROM) && { $(call program,-buildvcs=false ./server); }
+	@$(call go-programs,$@)
 bin/%-client: FORCE | go
-	@cd $(FROM) && { $(call program,-buildvcs=false $(stamp) ./client); }
+	@$(call go-programs,$@)
 
 go:
 	@command -v go >/dev/null || { echo "make: go is not on the PATH: install Go 1.27 or newer" >&2; exit 1; }
@@ -83,7 +79,7 @@ soak: | go ## search for safety and liveness violations; ROUNDS=100 faults on ea
 	@$(TESTRUN) $(call flag,rounds,ROUNDS) soak $(call split,$(PRODUCTS))
 
 detect: bin/detect ## measure which planted bugs the safety check finds; ROUNDS=10 runs of each; ONLY=causes SEED=1 tests the diagnosis
-	@exec bin/detect $(call flag,rounds,ROUNDS) $(call flag,only,ONLY) $(call flag,seed,SEED)
+	@. scripts/go-env.sh && exec bin/detect $(call flag,rounds,ROUNDS) $(call flag,only,ONLY) $(call flag,seed,SEED)
 
 test: | go ## Go lint, unit tests and a real cluster, in a few minutes; needs only Go
 	@$(TESTRUN) short

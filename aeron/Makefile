@@ -105,13 +105,12 @@ package = $(call MVN,$(call quote,$(1))) -q -Dmaven.test.skip=true \
 # Each release has its own folder, because compiled classes keep its constants, such as its version.
 build-folder = build-$(or $(rig-version),$(rig-default-version))
 # Make checks the sources, because Maven takes seconds to find that there is nothing to do.
-sources := server/pom.xml $(shell find server/src/main -type f) \
-	$(wildcard ../gateway/java/src/main/java/raftrig/gateway/Jit.java)
+sources := server/pom.xml server/src/main $(wildcard ../gateway/java/src/main/java/raftrig/gateway/Jit.java)
 
 server: $(jar) $(LAUNCHER) ## build bin/aeron-server.jar and its launcher alone
-$(LAUNCHER): server/jvm.sh
+$(LAUNCHER): server/jvm.sh $(call rig-if-changed,$(LAUNCHER),server/jvm.sh)
 	@$(rig-install-script)
-$(jar): $(sources) | lacking
+$(jar): $(call rig-if-changed,$(jar),$(sources)) | lacking
 	@$(rig-build-server) jar $@ $(BIN)/aeron-$(build-folder)/aeron-server.jar $(sources) \
 	  -- $(call package,$(build-folder),$(rig-version))
 

@@ -86,7 +86,7 @@ CMAKE_FLAGS = -DCMAKE_PREFIX_PATH=$(call quote,$(BRAFT_PREFIX)) $(WITH_TOOLCHAIN
 server: ## build the server alone
 ifndef BRAFT_SERVER
 	@$(call rig-ours,$(BIN)/braft-server)
-	@echo $(CMAKE_FLAGS) | cmp -s - $(CMAKE_DIR)/flags || \
+	@echo $(CMAKE_FLAGS) | cmp -s - $(CMAKE_DIR)/flags && ! $(call rig-backdated,$(BIN)/braft-server,server) || \
 	  { rm -rf $(CMAKE_DIR) && mkdir -p $(CMAKE_DIR) && echo $(CMAKE_FLAGS) >$(CMAKE_DIR)/flags; }
 	@$(call newer,$(SERVER_BIN),server $(CMAKE_DIR)/CMakeCache.txt)
 	@cmake -S server -B $(CMAKE_DIR) --log-level=WARNING $(CMAKE_FLAGS) >/dev/null

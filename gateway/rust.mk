@@ -12,7 +12,7 @@ cargo-into = --quiet --target-dir $(call quote,$(or $(realpath $(BIN)),$(BIN)))/
 cargo-flags = --locked $(call cargo-into,$(PRODUCT)-build)
 CARGO_FLAGS = $(cargo-flags) --manifest-path $(call cargo-crate,$(rig-version))/Cargo.toml
 cargo-built = $(BIN)/$(PRODUCT)-build$(if $(rig-version),$(rig-suffix)/target)/release/$(PRODUCT)-server
-cargo-sources = server/src server/Cargo.toml server/Cargo.lock $(wildcard server/[0-9]*/Cargo.* $(addprefix $(RIG)/gateway/rust/,src Cargo.toml describe.rs))
+cargo-sources = server/src server/Cargo.toml server/Cargo.lock $(wildcard server/*.rs server/[0-9]*/Cargo.* $(addprefix $(RIG)/gateway/rust/,src Cargo.toml describe.rs))
 
 # cargo-crate,VERSION is the folder with the manifest for that version of LIBRARY. A series with
 # another API has its own, such as server/0.9.
@@ -32,10 +32,15 @@ cargo-copy = copy=$(call quote,$(BIN)/$(1)) && manifest=$$copy/$(PRODUCT)/$(2)/C
 	  touch "$$copy/$(PRODUCT)/$$sum"; }; } && \
 	$(call quote,$(CARGO)) build --release $(call cargo-into,$(call quote,$(1))/target) --manifest-path "$$manifest" $(4)
 
+cargo-clean = $(call quote,$(CARGO)) clean --release $(CARGO_FLAGS)
+cargo-build = if $(call rig-backdated,$(cargo-built),$(cargo-sources)); \
+	then $(cargo-clean) --workspace && $(cargo-clean) --package gateway; fi && \
+	$(call quote,$(CARGO)) build --release $(CARGO_FLAGS)
+
 server: | lacking ## build the server alone
 	@$(call newer,$(cargo-built),$(cargo-sources))
 	@$(call rig-lock,$(BIN)/$(PRODUCT)-build$(rig-suffix)) && \
-	$(if $(rig-version),$(call cargo-copy,$(PRODUCT)-build$(rig-suffix),$(call cargo-crate,$(rig-version)),$(rig-version)),$(call quote,$(CARGO)) build --release $(CARGO_FLAGS)) && \
+	$(if $(rig-version),$(call cargo-copy,$(PRODUCT)-build$(rig-suffix),$(call cargo-crate,$(rig-version)),$(rig-version)),$(cargo-build)) && \
 	$(call rig-install,$(cargo-built),$(BIN)/$(PRODUCT)-server$(rig-suffix))
 
 check: | lacking ## the server's own tests

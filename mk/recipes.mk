@@ -25,6 +25,13 @@ rig-aside = $(if $(rig-json),>&2)
 newer = [ -z "$$(find $(2) -type f -newer $(1) 2>&1)" ] || $(BUILDING)
 BUILDING = echo "building the $(PRODUCT) server: the first time takes minutes" >&2
 
+# Make, Cargo and CMake compare modification times, and so miss a file that is restored with an old one.
+# rig-backdated,FILE,SOURCES succeeds if that has happened since FILE was built.
+rig-backdated = [ -n "$$(find $(2) -cnewer $(1) ! -newer $(1) 2>/dev/null)" ]
+# rig-if-changed,FILE,SOURCES is a prerequisite that outdates FILE after any change in SOURCES, also a removal.
+rig-if-changed = $(if $(shell find $(2) -cnewer $(1) 2>/dev/null),rig-changed)
+.PHONY: rig-changed
+
 # rig-replace,FROM,TO moves a copy into place, so that nodes which run from TO do not see it change.
 rig-replace = { cmp -s $(1) $(2) || { cp $(1) $(2).$$$$ && mv $(2).$$$$ $(2); }; }
 # rig-install,FROM,TO does so for a program.

@@ -14,7 +14,7 @@ import (
 func TestInterruptedBuild(t *testing.T) {
 	short.Skip(t, "runs make")
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "Makefile"), []byte("bin/slow:\n\t@echo begun; exec sleep 60\n"), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "Makefile"), []byte("programs:\n\t@echo begun; exec sleep 60\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	ctx, interrupt := context.WithCancel(t.Context())

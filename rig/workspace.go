@@ -173,10 +173,7 @@ func (w Workspace) Build(ctx context.Context, s Streams, programs ...string) err
 	if err != nil {
 		return err
 	}
-	argv := makeArgs(w.Home, "INTO="+root+"/")
-	for _, name := range programs {
-		argv = append(argv, "bin/"+name)
-	}
+	argv := makeArgs(w.Home, "programs", "INTO="+root+"/", "PROGRAMS=bin/"+strings.Join(programs, " bin/"))
 	s, end := s.waiting("building " + strings.Join(programs, ", "))
 	defer end()
 	return buildError(ctx, s.aside().run(ctx, command{argv: argv, dir: w.Root}))

@@ -16,5 +16,5 @@ add() { # LANGUAGE PRODUCT COMPILER
 add Rust openraft "${CARGO:-cargo}"
 add C++ braft c++
 add Java jraft javac
-CGO_ENABLED=0 go build -trimpath -o bin/frontbench ./gateway/cmd/frontbench
+(. scripts/go-env.sh && go build -o bin/frontbench ./gateway/cmd/frontbench)
 exec bin/frontbench ${COUNT:+-rounds "$COUNT"} "${servers[@]}"

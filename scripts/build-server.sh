@@ -12,6 +12,8 @@ set -eu
 rig=${0%/scripts/*}
 mode=$1 file=$2
 shift 2
+# shellcheck source=scripts/go-inputs.sh
+. "$rig/scripts/go-inputs.sh"
 
 fail() {
   echo "$1" >&2
@@ -43,14 +45,20 @@ with_v() {
   printf %s "$1"
 }
 
-go_build() { CGO_ENABLED=0 go build -trimpath -buildvcs=false "$@"; }
+# shellcheck source=scripts/go-env.sh
+use_go() { . "$rig/scripts/go-env.sh"; }
 
 # go_install MODULE VERSION ARGUMENT... builds FILE, also for FLEET_ARCH. Unless VERSION is empty,
 # it fails if the requirements of other modules have raised it.
 go_install() {
   module=$1 version=$2
   shift 2
-  go_build -mod=mod -o "$folder/server" "$@"
+  cross=$BIN/$FLEET_ARCH/${file##*/} how="$(go_settings .) $module $version $*"
+  if is_current "$file" "$how" && { [ -z "$FLEET_ARCH" ] || is_current "$cross" "$how"; }; then return; fi
+  use_go
+  go list -mod=mod -deps "$@" >/dev/null # completes go.mod, which is an input
+  read_inputs -mod=mod "$@"
+  go build -mod=mod -o "$folder/server" "$@"
   if [ -n "$version" ]; then
     go version -m "$folder/server" | tr '\t' ' ' | grep -qF " $module $version " ||
       fail "Go linked another version of $module than $version: choose a later one"
@@ -60,11 +68,13 @@ go_install() {
     cp "$folder/server" "$file.$$"
     mv "$file.$$" "$file" # nodes that run from it must not see it change
   fi
+  note_build "$file" "$how"
   if [ -n "$FLEET_ARCH" ]; then
-    cross=$BIN/$FLEET_ARCH/${file##*/}
     refuse_users "$cross"
     export GOARCH="$FLEET_ARCH"
-    go_build -mod=mod -o "$cross" "$@"
+    read_inputs -mod=mod "$@"
+    go build -mod=mod -o "$cross" "$@"
+    note_build "$cross" "$how"
   fi
 }
 
@@ -79,8 +89,8 @@ release() {
   lock "$BIN/$PRODUCT-build/$2"
   cd "$folder"
   export GOWORK=off
-  printf 'module server\n\ngo 1.27\n\nrequire %s %s\n' "$1" "$2" >go.mod
   if [ ! -e server ]; then
+    printf 'module server\n\ngo 1.27\n\nrequire %s %s\n' "$1" "$2" >go.mod
     fetch go mod download "$1@$2"
     announce
   fi
@@ -91,7 +101,8 @@ release_variant() {
   if [ -e "$2/go.mod" ]; then
     refuse_users "$file"
     cd "$2"
-    go_build -o "$file" "$1"
+    use_go
+    go build -o "$file" "$1"
   else
     release "$1" "$(with_v "$2")"
   fi
@@ -143,12 +154,15 @@ jar() {
   built=$1 newer=
   lock "${built%/*}"
   while shift && [ "$1" != -- ]; do
-    [ -n "$newer" ] || newer=$(find "$1" -newer "$file" 2>&1 || :)
+    [ -n "$newer" ] || newer=$(find "$1" -cnewer "$file" 2>&1 || :)
   done
   [ -n "$newer" ] || return 0
   refuse_users "$file"
   announce
+  find "$folder" -mindepth 1 -delete # Maven would keep classes that are newer than their changed sources
+  began=$(date +@%s.%N)
   env "$@" >&2
+  touch -d "$began" "$built" # a change during the build outdates it
   mv "$built" "$file" # a JVM that runs from it must not see it change
 }
 

@@ -4,9 +4,9 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 status=0
 staticcheck=${STATICCHECK:-honnef.co/go/tools/cmd/staticcheck@v0.8.2}
-# The same settings as make build, so that both use one build cache.
-export CGO_ENABLED=0 GOFLAGS="${GOFLAGS:-} -trimpath"
-export GOGC=400 # the compiler and the linters trade memory for time
+# shellcheck source=scripts/go-env.sh
+. scripts/go-env.sh
+export GOGC=400 # the linters trade memory for time
 
 unformatted=$(gofmt -l .)
 if [ -n "$unformatted" ]; then

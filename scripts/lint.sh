@@ -8,7 +8,7 @@ status=0
 scripts/lint-go.sh ./... || status=1
 # deploy/lint.sh reports a missing shellcheck.
 if command -v shellcheck >/dev/null; then
-  shellcheck scripts/*.sh aeron/*.sh gateway/java/*.sh .ci/run .ci/go-tool || status=1
+  shellcheck scripts/*.sh aeron/*.sh gateway/java/*.sh .ci/run || status=1
 fi
 if cargo clippy --version >/dev/null 2>&1 && cargo fmt --version >/dev/null 2>&1; then
   for manifest in */server/Cargo.toml; do

@@ -34,27 +34,39 @@ sources() {
 # reuse PATH...: go links a program again only if the copy is not the one that it would build.
 reuse() { for path; do [ ! -e "$path" ] || { mkdir -p "$lib/${path%/*}" && cp -RL "$path" "$lib/$path"; }; done; }
 
-# build NAME: build a program exactly as a checkout does, also for FLEET_ARCH, so that an installed
-# server has the same build hash.
-build() {
-  reuse "bin/$1" ${FLEET_ARCH:+"bin/$FLEET_ARCH/$1"}
-  run_make INTO="$lib/" "bin/$1"
+# release PRODUCT builds the default release of an unmodified server.
+release() {
+  local version
+  version=$(sed -n 's/^default-version := /v/p' "$1/builtin.mk")
+  reuse "bin/$1-build/$version"
+  run_make -C "$1" server RAFTRIG_ROOT="$lib" SERVER_VERSION= "${1^^}_VERSION=" "${1^^}_SERVER="
+  echo "$version" >"$lib/bin/$1-server.version"
+  rm -r "${lib:?}/bin/$1-build"
 }
 
+programs=(raftrig fleet aeron-model common-client http-client) released=()
 for product in "${products[@]}"; do
-  [ ! -d "$product/client" ] || build "$product-client"
+  [ ! -d "$product/client" ] || programs+=("$product-client")
   if [ -e "$product/server/main.go" ]; then
-    build "$product-server"
+    programs+=("$product-server")
   elif grep -q 'call release,' "$product/Makefile"; then
-    release=$(sed -n 's/^default-version := /v/p' "$product/builtin.mk")
-    reuse "bin/$product-build/$release"
-    run_make -C "$product" server RAFTRIG_ROOT="$lib" SERVER_VERSION= "${product^^}_VERSION=" "${product^^}_SERVER="
-    echo "$release" >"$lib/bin/$product-server.version"
-    rm -r "${lib:?}/bin/$product-build"
+    released+=("$product")
   fi
 done
+
+# The programs are built exactly as in a checkout, so that an installed server has the same build hash.
+for program in "${programs[@]}"; do reuse "bin/$program" ${FLEET_ARCH:+"bin/$FLEET_ARCH/$program"}; done
+run_make programs INTO="$lib/" PROGRAMS="${programs[*]/#/bin/}"
+# The releases share only the standard library, which is now compiled. Each would leave a core idle at times.
+builds=() failed=
+for product in "${released[@]}"; do
+  release "$product" &
+  builds+=($!)
+done
+for build in "${builds[@]}"; do wait "$build" || failed=1; done
+[ -z "$failed" ]
 rm -r "${lib:?}/bin/nats-conf" # each working directory gets its own copy
-for program in raftrig fleet aeron-model common-client http-client; do build "$program"; done
+rm -rf "$lib"/bin/{,*/}.inputs
 
 # The files of earlier releases are only for tests, which require a checkout.
 sources | grep -zv ^test/stored/testdata/ | tar -c --null -T - | tar -x --no-same-owner -C "$lib"

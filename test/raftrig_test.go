@@ -42,7 +42,7 @@ func TestPlanBuildsOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.write("path/go", "#!/bin/sh\necho go >>"+r.path("calls")+"\n", 0o755)
+	r.write("path/go", "#!/bin/sh\n[ $1 != build ] || echo go >>"+r.path("calls")+"\n", 0o755)
 	r.write("path/make", "#!/bin/sh\necho make >>"+r.path("calls")+"\nexec "+realMake+" \"$@\"\n", 0o755)
 	r.write("disk/node1/hashiraft/mine", "", 0o644)
 	cmd, out := r.command()
@@ -53,7 +53,7 @@ func TestPlanBuildsOnce(t *testing.T) {
 	records, _ := filepath.Glob(r.path("results/hashiraft/2*.json"))
 	calls, _ := os.ReadFile(r.path("calls"))
 	if n := bytes.Count(calls, []byte("\n")); len(records) < 14 || n > 20 {
-		t.Errorf("%d runs took %d calls of make and go:\n%s", len(records), n, out)
+		t.Errorf("%d runs took %d calls of make and go build:\n%s", len(records), n, out)
 	}
 	for _, file := range records {
 		if run, err := record.Read(file); err != nil || run.Cluster.Durable != record.Written || run.AppliedBefore > 10 {

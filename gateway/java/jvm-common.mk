@@ -49,10 +49,11 @@ export MAVEN_OPTS ?= $(java-quick) -Djansi.noreset=true
 
 # Make checks the sources, because Maven takes seconds to find that there is nothing to do.
 server: $(java-jar) $(java-launcher)
-$(java-launcher): $(java-dir)/jvm.sh
+$(java-launcher): $(java-dir)/jvm.sh $(call rig-if-changed,$(java-launcher),$(java-dir)/jvm.sh)
 	@$(rig-install-script)
-$(java-jar): server/pom.xml $(java-dir)/pom.xml $(java-shared) $(shell find server/src/main -type f) | lacking
-	@$(rig-build-server) jar $@ $(BIN)/$(PRODUCT)-build$(rig-suffix)/server.jar $^ \
+java-sources := server/pom.xml server/src/main $(java-dir)/pom.xml $(java-dir)/src/main
+$(java-jar): $(call rig-if-changed,$(java-jar),$(java-sources)) | lacking
+	@$(rig-build-server) jar $@ $(BIN)/$(PRODUCT)-build$(rig-suffix)/server.jar $(java-sources) \
 	  -- $(call java-package,build$(rig-suffix),$(rig-version))
 
 # variant builds the server with another version of the library, and prints the variable that selects it.

@@ -95,6 +95,7 @@ func newCheckout(t *testing.T) *checkout {
 		}
 	}
 	c.write("path/go", "#!/bin/sh\n") // everything is built
+	c.write("scripts/go-programs.sh", "#!/bin/sh\n")
 	c.env = strings.ReplaceAll("CLIENT=@10\nNODE1=@1\nNODE2=@2\nNODE3=@3\n", "@", fmt.Sprintf("127.%d.%d.", 100+rand.IntN(100), rand.IntN(256)))
 	c.write(".env", c.env)
 	return c

@@ -39,7 +39,7 @@ func makeAhead(products []string, target string) *job {
 // raceAhead compiles packages and their tests for the race detector, and links nothing.
 func raceAhead(packages []*pkg) *job {
 	j := &job{title: "ahead: go build -race", argv: strings.Fields("go list -race -export -test"),
-		env: []string{"CGO_ENABLED=1", compilerGC}, final: true, background: true}
+		env: []string{"CGO_ENABLED=1"}, final: true, background: true}
 	for _, p := range packages {
 		j.argv = append(j.argv, p.ImportPath)
 	}

@@ -30,7 +30,7 @@
 // packages whose inputs have changed. Cluster tests are never cached, and at most one JVM cluster
 // runs at a time. This runs all tests of some packages:
 //
-//	go run ./internal/dev/testrun -p 2 -packages './internal/fleet/... ./test' slow
+//	. scripts/go-env.sh && go run ./internal/dev/testrun -p 2 -packages './internal/fleet/... ./test' slow
 //
 // The stage verdict comes last, in CI and in make test-slow, so that its tests have the host to themselves.
 //

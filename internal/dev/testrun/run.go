@@ -21,9 +21,6 @@ import (
 // shadow memory of each large allocation, and the page faults can double a test's CPU time.
 const raceOptions = "atexit_sleep_ms=0 clear_shadow_mmap_threshold=16777216"
 
-// compilerGC lets the compiler trade memory for time.
-const compilerGC = "GOGC=400"
-
 type runner struct {
 	dir       string
 	binaries  string // keeps the test binaries, so that a second suite or a rerun links nothing
@@ -38,7 +35,7 @@ type runner struct {
 	expected  []*regexp.Regexp // the skips that are no failure; nil for all
 }
 
-// goFlags are those of make build, so that all builds share one cache.
+// goFlags keeps those of scripts/go-env.sh, with which make starts this program, so that all builds share one cache.
 func goFlags() string { return "GOFLAGS=" + os.Getenv("GOFLAGS") + " -trimpath" }
 
 // command runs in a process group of its own, which gets SIGTERM when ctx ends. Its leader also
@@ -61,7 +58,6 @@ func (r *runner) command(ctx context.Context, argv ...string) *exec.Cmd {
 
 func (r *runner) goCommand(ctx context.Context, race bool, args ...string) ([]byte, error) {
 	cmd := r.command(ctx, append([]string{"go"}, args...)...)
-	cmd.Env = append(cmd.Env, compilerGC)
 	if race {
 		cmd.Args = slices.Insert(cmd.Args, 2, "-race")
 		cmd.Env = append(cmd.Env, "CGO_ENABLED=1")

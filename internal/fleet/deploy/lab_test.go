@@ -331,9 +331,11 @@ func newLab(t *testing.T, e *ec2) *lab {
 	if err := os.Symlink(filepath.Join(repository(t), "bin"), l.path("bin")); err != nil {
 		t.Fatal(err)
 	}
-	l.write("path/go", "#!/bin/sh\n")
-	if err := os.Chmod(l.path("path/go"), 0o755); err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"path/go", "scripts/go-programs.sh"} {
+		l.write(name, "#!/bin/sh\n")
+		if err := os.Chmod(l.path(name), 0o755); err != nil {
+			t.Fatal(err)
+		}
 	}
 	l.write("deploy/terraform.tfvars", "max_retries = 2\nssh_ingress_cidr = \"192.0.2.7/32\"\n")
 	l.write("aws", "")

@@ -22,7 +22,7 @@ func IsBuild(name string) bool {
 // The other names in the bin/ of a checkout.
 const (
 	toolNames    = `^(raftrig|fleet|sweep|power|deploy|record|detect|frontbench|.*-client)$`
-	scratchNames = `^(package|protoc|test|\.links)$`
+	scratchNames = `^(package|protoc|test|\.links|\.inputs)$`
 )
 
 // RemoveBuilds removes what raftrig has built from bin, and then that folder if it is empty. home is
