@@ -133,7 +133,7 @@ func (t *transport) deliver(conn net.Conn, from int, incarnation uint64) error {
 		}
 		batch = append(batch, event{group: d.group, msg: m, state: state, peer: from, incarnation: incarnation})
 		bytes += n
-		if r.Buffered() >= frameHeader && len(batch) < deliveredAtOnce {
+		if r.Buffered() >= frameHeader && len(batch) < deliveredAtOnce && bytes < maxMessageBytes {
 			continue
 		}
 		if !t.host.in.deliver(batch, bytes) {
@@ -357,7 +357,16 @@ func (l *link) write(o outgoing) error {
 	if o.group != l.group {
 		l.buf, l.group = appendGroup(l.buf, o.group), o.group
 	}
-	buf, err := appendMessage(l.buf, o.msg)
+	for place, e := range o.msg.GetEntries() {
+		if !isLarge(e) {
+			continue
+		}
+		l.buf = appendDataHeader(l.buf, place, e.Data)
+		if err := l.flushWith(e.Data); err != nil {
+			return err
+		}
+	}
+	buf, err := appendMessage(l.buf, withoutLargeData(o.msg))
 	if err != nil {
 		l.t.complain("to node %d: %v", l.peer, err)
 		return err
@@ -418,7 +427,10 @@ func (w chunkWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func (l *link) flush() error {
+func (l *link) flush() error { return l.flushWith(nil) }
+
+// flushWith writes what is buffered, and in the same system call the data that follows it.
+func (l *link) flushWith(data []byte) (err error) {
 	if len(l.buf) == 0 {
 		return nil
 	}
@@ -426,7 +438,11 @@ func (l *link) flush() error {
 		l.deadline = now.Add(writeTimeout)
 		l.conn.SetWriteDeadline(l.deadline)
 	}
-	_, err := l.conn.Write(l.buf)
+	if data == nil {
+		_, err = l.conn.Write(l.buf)
+	} else {
+		_, err = (&net.Buffers{l.buf, data}).WriteTo(l.conn)
+	}
 	if l.buf = l.buf[:0]; cap(l.buf) > 2*maxFrame {
 		l.buf = nil
 	}

@@ -22,12 +22,20 @@ import (
 // be large, goes ahead of its message in chunk frames; other messages may come
 // in between. With several Raft groups, a group frame has the group, in 4 bytes, of the
 // messages that follow it. A connection begins in group 0.
+//
+// The data of a large entry goes ahead of its message in a data frame, after the entry's position
+// in 4 bytes. It is sent from the log and received into its final place, which spares both copies.
 const (
 	frameHeader  = 4 + 1
 	frameMessage = 1
 	frameChunk   = 2
 	frameGroup   = 3
+	frameData    = 4
 	groupBytes   = 4
+	placeBytes   = 4
+
+	// largeData is the size from which an entry's copies cost more than a write of its own.
+	largeData = 128 << 10
 
 	// maxFrame bounds a body. The library fills an append request up to
 	// maxMessageBytes, or with a single entry, which kv.MaxCommand bounds.
@@ -53,6 +61,45 @@ func appendMessage(b []byte, m *pb.Message) ([]byte, error) {
 	}
 	binary.LittleEndian.PutUint32(b[start:], uint32(size))
 	return b, nil
+}
+
+// appendDataHeader appends the start of the frame that has the data of a message's entry.
+func appendDataHeader(b []byte, place int, data []byte) []byte {
+	b = append(binary.LittleEndian.AppendUint32(b, uint32(placeBytes+len(data))), frameData)
+	return binary.LittleEndian.AppendUint32(b, uint32(place))
+}
+
+func isLarge(e *pb.Entry) bool { return len(e.GetData()) >= largeData }
+
+// withoutLargeData returns what remains of a message after its data frames. It does not change m,
+// whose entries are the log's.
+func withoutLargeData(m *pb.Message) *pb.Message {
+	if !slices.ContainsFunc(m.GetEntries(), isLarge) {
+		return m
+	}
+	rest := shallowCopy(m, new(pb.Message))
+	for i, e := range rest.Entries {
+		if isLarge(e) {
+			rest.Entries[i] = shallowCopy(e, new(pb.Entry))
+			rest.Entries[i].Data = nil
+		}
+	}
+	return rest
+}
+
+// shallowCopy sets the fields of an empty message, and returns that. Its lists are its own.
+func shallowCopy[M proto.Message](from, to M) M {
+	fields := to.ProtoReflect()
+	for field, value := range from.ProtoReflect().Range {
+		if !field.IsList() {
+			fields.Set(field, value)
+			continue
+		}
+		for i := range value.List().Len() {
+			fields.Mutable(field).List().Append(value.List().Get(i))
+		}
+	}
+	return to
 }
 
 // appendChunk appends a piece of a snapshot's data as a frame.
@@ -84,13 +131,20 @@ type decoder struct {
 // next reads frames up to the end of a message. state is set for a MsgSnap. bytes is the
 // length of what it came in, for the account of what waits.
 func (d *decoder) next() (m *pb.Message, state *kv.Snapshot, bytes int, err error) {
+	var ahead [][]byte // the bodies of the data frames
 	for {
-		kind, err := d.frame()
+		kind, body, err := d.frame()
 		if err != nil {
 			return nil, nil, 0, err
 		}
 		if kind == frameMessage {
 			break
+		}
+		if kind == frameData {
+			if ahead, bytes = append(ahead, body), bytes+len(body); bytes > maxFrame || len(body) < placeBytes+largeData {
+				return nil, nil, 0, fmt.Errorf("data frame of %d bytes, and %d for one message", len(body), bytes)
+			}
+			continue
 		}
 		if kind == frameGroup {
 			if len(d.body) != groupBytes || binary.LittleEndian.Uint32(d.body) >= uint32(d.groups) {
@@ -111,11 +165,18 @@ func (d *decoder) next() (m *pb.Message, state *kv.Snapshot, bytes int, err erro
 	if err := (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(d.body, m); err != nil {
 		return nil, nil, 0, fmt.Errorf("not a message: %w", err)
 	}
+	for _, body := range ahead {
+		place := binary.LittleEndian.Uint32(body)
+		if place >= uint32(len(m.Entries)) || len(m.Entries[place].GetData()) > 0 {
+			return nil, nil, 0, fmt.Errorf("%v: data for position %d, where no entry lacks any", m.GetType(), place)
+		}
+		m.Entries[place].Data = body[placeBytes:]
+	}
 	if err := d.check(m); err != nil {
 		return nil, nil, 0, fmt.Errorf("%v: %w", m.GetType(), err)
 	}
 	if m.GetType() != pb.MsgSnap {
-		return m, nil, len(d.body), nil
+		return m, nil, bytes + len(d.body), nil
 	}
 	if d.snapshot == nil {
 		return nil, nil, 0, errors.New("a snapshot without data")
@@ -127,22 +188,27 @@ func (d *decoder) next() (m *pb.Message, state *kv.Snapshot, bytes int, err erro
 	return m, state, len(d.body) + state.Size(), nil
 }
 
-// frame reads a frame into d.body.
-func (d *decoder) frame() (kind byte, err error) {
+// frame reads a frame. The body of a data frame is the caller's, and any other is d.body.
+func (d *decoder) frame() (kind byte, body []byte, err error) {
 	head := &d.head
 	if _, err := io.ReadFull(d.r, head[:]); err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	size, kind := int(binary.LittleEndian.Uint32(head[:])), head[4]
 	if size > maxFrame {
-		return 0, fmt.Errorf("frame of %d bytes: at most %d are allowed", size, maxFrame)
+		return 0, nil, fmt.Errorf("frame of %d bytes: at most %d are allowed", size, maxFrame)
 	}
-	if kind != frameMessage && kind != frameChunk && (kind != frameGroup || d.groups <= 1) {
-		return 0, fmt.Errorf("frame of kind %d", kind)
+	if kind != frameMessage && kind != frameChunk && kind != frameData && (kind != frameGroup || d.groups <= 1) {
+		return 0, nil, fmt.Errorf("frame of kind %d", kind)
 	}
-	d.body = slices.Grow(d.body[:0], size)[:size]
-	_, err = io.ReadFull(d.r, d.body)
-	return kind, noEOF(err)
+	if kind == frameData {
+		body = make([]byte, size)
+	} else {
+		d.body = slices.Grow(d.body[:0], size)[:size]
+		body = d.body
+	}
+	_, err = io.ReadFull(d.r, body)
+	return kind, body, noEOF(err)
 }
 
 // close abandons a snapshot that is incomplete.

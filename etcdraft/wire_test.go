@@ -3,9 +3,11 @@ package etcdraft
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"io"
 	"math"
 	"math/rand/v2"
+	"net"
 	"strings"
 	"testing"
 
@@ -75,8 +77,13 @@ func frames(t testing.TB, messages ...*pb.Message) (b []byte) {
 			m = proto.Clone(m).(*pb.Message)
 			m.Snapshot.Data = nil
 		}
+		for place, e := range m.GetEntries() {
+			if isLarge(e) {
+				b = append(appendDataHeader(b, place, e.Data), e.Data...)
+			}
+		}
 		var err error
-		if b, err = appendMessage(b, m); err != nil {
+		if b, err = appendMessage(b, withoutLargeData(m)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -127,12 +134,49 @@ func TestFrames(t *testing.T) {
 	}
 }
 
+// Large entries pass a real link, beside small ones, and neither the sender's message nor an
+// earlier one of the receiver changes.
+func TestLargeEntries(t *testing.T) {
+	request := func(fill string) *pb.Message {
+		return appendRequest(func(m *pb.Message) {
+			m.Entries = append(m.Entries, entry(10, 3, strings.Repeat(fill, largeData)), entry(11, 3, "small"), entry(12, 3, strings.Repeat(fill+"-", largeData)))
+		})
+	}
+	near, far := net.Pipe()
+	defer far.Close()
+	sent, failed := []*pb.Message{request("a"), request("b")}, make(chan error, 1)
+	go func() {
+		defer near.Close()
+		l := &link{conn: near}
+		failed <- errors.Join(l.write(outgoing{msg: sent[0]}), l.write(outgoing{msg: sent[1]}), l.flush())
+	}()
+	d := &decoder{r: far, from: 2, to: 1}
+	var received []*pb.Message
+	for range sent {
+		m, _, n, err := d.next()
+		if err != nil || n < 3*largeData {
+			t.Fatalf("%d bytes: %v", n, err)
+		}
+		received = append(received, m)
+	}
+	if err := <-failed; err != nil {
+		t.Fatal(err)
+	}
+	for i, fill := range []string{"a", "b"} {
+		if want := request(fill); !proto.Equal(sent[i], want) || !proto.Equal(received[i], want) {
+			t.Errorf("message %d: intact at the sender: %v, at the receiver: %v", i, proto.Equal(sent[i], want), proto.Equal(received[i], want))
+		}
+	}
+}
+
 // What no honest peer sends ends the connection.
 func TestHostileFrames(t *testing.T) {
 	raw := func(size uint32, kind byte, body string) []byte {
 		b := binary.LittleEndian.AppendUint32(nil, size)
 		return append(append(b, kind), body...)
 	}
+	large := make([]byte, largeData)
+	data := func(place int) []byte { return append(appendDataHeader(nil, place, large), large...) }
 	for name, tc := range map[string]struct {
 		bytes []byte
 		want  string
@@ -140,6 +184,10 @@ func TestHostileFrames(t *testing.T) {
 		"oversized":        {raw(maxFrame+1, frameMessage, ""), "at most"},
 		"oversized, chunk": {raw(math.MaxUint32, frameChunk, ""), "at most"},
 		"kind":             {raw(0, 9, ""), "kind 9"},
+		"short data":       {raw(1, frameData, "x"), "data frame"},
+		"endless data":     {bytes.Repeat(data(1), maxFrame/largeData), "data frame"},
+		"data, no entry":   {append(data(2), frames(t, appendRequest(nil))...), "position 2"},
+		"data twice":       {append(data(0), frames(t, appendRequest(nil))...), "position 0"},
 		"garbage":          {raw(3, frameMessage, "\xff\xff\xff"), "not a message"},
 		"empty":            {raw(0, frameMessage, ""), "not a message between nodes"},
 		"proposal":         {frames(t, message(pb.MsgProp, func(m *pb.Message) { m.Entries = []*pb.Entry{{Data: []byte("x")}} })), "not a message between nodes"},

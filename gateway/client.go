@@ -23,7 +23,6 @@ type protocol struct {
 	follow.Basic
 	w       loadgen.Wiring
 	read    gatewaypb.Read // how
-	command []byte         // of the request being encoded
 	most    int            // bounds its encoding
 	answers answers
 }
@@ -48,9 +47,8 @@ type responses struct {
 const messageMax = 64 << 10
 
 func newProtocol(w loadgen.Wiring) *protocol {
-	p := &protocol{w: w, read: gatewaypb.Read(w.Consistency) + 1, command: make([]byte, kv.KeySize+w.Size), most: proposalMax(kv.KeySize + w.Size)}
-	loadgen.FillValue(p.command[kv.KeySize:])
-	return p
+	loadgen.FillValue(nil) // computes the values' pattern, for which no request must wait
+	return &protocol{w: w, read: gatewaypb.Read(w.Consistency) + 1, most: proposalMax(kv.KeySize + w.Size)}
 }
 
 // Open implements follow.Protocol.
@@ -93,22 +91,29 @@ func (p *protocol) Send(l *follow.Link, id uint32, op loadgen.Operation) bool {
 
 // encode appends a request to a ProposeRequest.
 func (p *protocol) encode(msg []byte, id uint32, op loadgen.Operation) []byte {
-	binary.LittleEndian.PutUint64(p.command, op.Key)
+	var command []byte
 	if op.Kind == loadgen.Read {
-		return appendProposal(msg, id, p.command[:kv.KeySize], p.read, false)
+		msg, command = appendProposal(msg, id, kv.KeySize, p.read, false)
+	} else {
+		msg, command = appendProposal(msg, id, kv.KeySize+p.w.SizeOf(op.Number), 0, op.Timed)
 	}
-	value := p.w.Value(p.command[kv.KeySize:], op.Number)
-	return appendProposal(msg, id, p.command[:kv.KeySize+len(value)], 0, op.Timed)
+	binary.LittleEndian.PutUint64(command, op.Key)
+	if value := kv.Value(command); len(value) >= loadgen.NumberLen {
+		loadgen.SetNumber(value, op.Number)
+	} else {
+		loadgen.FillValue(value)
+	}
+	return msg
 }
 
 // bound returns the most that encode appends. In a mix, small requests are batched as they
 // would be without the large ones.
 func (p *protocol) bound(op loadgen.Operation) int {
 	switch {
-	case p.w.Sizes == nil:
-		return p.most
 	case op.Kind == loadgen.Read:
 		return proposalMax(kv.KeySize)
+	case p.w.Sizes == nil:
+		return p.most
 	}
 	return proposalMax(kv.KeySize + p.w.SizeOf(op.Number))
 }

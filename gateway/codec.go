@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"unicode/utf8"
 
 	"google.golang.org/grpc/encoding"
@@ -63,9 +64,9 @@ func proposalMax(n int) int {
 }
 
 // appendProposal appends one element of ProposeRequest.proposals; a request
-// is any number of them.
-func appendProposal(b []byte, id uint32, command []byte, read gatewaypb.Read, timed bool) []byte {
-	size := 1 + protowire.SizeVarint(uint64(id)) + 1 + protowire.SizeBytes(len(command))
+// is any number of them. The caller fills in its command, which has n bytes.
+func appendProposal(b []byte, id uint32, n int, read gatewaypb.Read, timed bool) (_, command []byte) {
+	size := 1 + protowire.SizeVarint(uint64(id)) + 1 + protowire.SizeBytes(n)
 	if read != 0 {
 		size += 2
 	}
@@ -83,7 +84,8 @@ func appendProposal(b []byte, id uint32, command []byte, read gatewaypb.Read, ti
 		b = append(b, 4<<3|byte(protowire.VarintType), 1)
 	}
 	b = append(b, 2<<3|byte(protowire.BytesType))
-	return protowire.AppendBytes(b, command)
+	b = slices.Grow(protowire.AppendVarint(b, uint64(n)), n)
+	return b[:len(b)+n], b[len(b) : len(b)+n]
 }
 
 // serverCodec is gRPC's protobuf codec but for requests: it copies the message once
@@ -143,6 +145,7 @@ func (r *request) decode(buf []byte) error {
 			case f.num == 2 && f.typ == protowire.BytesType:
 				// The bound on capacity keeps an append to one command off the next.
 				p.Command = f.value[:len(f.value):len(f.value)]
+				p.alone = len(f.value) > r.bytes-r.bytes/16
 			}
 		}
 		r.proposals = append(r.proposals, p)

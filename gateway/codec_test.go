@@ -22,7 +22,9 @@ func TestAppendProposal(t *testing.T) {
 			read, timed := gatewaypb.Read(rng.IntN(4)), rng.IntN(2) == 0
 			want.Proposals = append(want.Proposals, &gatewaypb.Proposal{Id: id, Command: command, Read: read, Timed: timed})
 			before := len(got)
-			got = appendProposal(got, id, command, read, timed)
+			var place []byte
+			got, place = appendProposal(got, id, len(command), read, timed)
+			copy(place, command)
 			if n := len(got) - before; n > proposalMax(len(command)) {
 				t.Fatalf("a command of %d bytes takes %d, more than the bound of %d", len(command), n, proposalMax(len(command)))
 			}
@@ -30,6 +32,26 @@ func TestAppendProposal(t *testing.T) {
 		var read gatewaypb.ProposeRequest
 		if err := proto.Unmarshal(got, &read); err != nil || !proto.Equal(&read, want) {
 			t.Fatalf("%d proposals: the generated code reads other ones, %v", len(want.Proposals), err)
+		}
+	}
+}
+
+// A command must not keep the others of its message alive, but a large one alone is not copied.
+func TestDetach(t *testing.T) {
+	for _, sizes := range [][]int{{1 << 20}, {1 << 20, 8}, {1 << 20, 1 << 20}, {64, 64, 64}} {
+		var message []byte
+		for _, n := range sizes {
+			message, _ = appendProposal(message, 1, n, 0, false)
+		}
+		in := request{maxProposals: len(sizes)}
+		if err := in.decode(message); err != nil {
+			t.Fatal(err)
+		}
+		for _, p := range in.proposals {
+			before := &p.Command[0]
+			if p.Detach(); (&p.Command[0] == before) != (len(p.Command) > len(message)*3/4) {
+				t.Errorf("%d bytes of %v: copied: %v", len(p.Command), sizes, &p.Command[0] != before)
+			}
 		}
 	}
 }

@@ -31,7 +31,7 @@ func dialFrames(w loadgen.Wiring, c *remote) (loadgen.Client, error) {
 func (p frameProtocol) Open(l *follow.Link) error {
 	s, again := l.Own.(*frameLink)
 	if !again {
-		s = &frameLink{msg: make([]byte, 0, min(l.Room(), frame.HeaderLen+messageMax+p.most))}
+		s = &frameLink{msg: make([]byte, 0, min(l.Room(), frame.HeaderLen+messageMax+min(p.most, messageMax)))}
 		l.Own = s
 	}
 	s.responses = responses{protocol: p.protocol, link: l}
@@ -45,11 +45,16 @@ func (p frameProtocol) Open(l *follow.Link) error {
 func (p frameProtocol) Send(l *follow.Link, id uint32, op loadgen.Operation) bool {
 	s := l.Own.(*frameLink)
 	most := p.bound(op)
-	if n := max(len(s.msg), frame.HeaderLen); n+most > l.Room() || n > messageMax {
+	if n := max(len(s.msg), frame.HeaderLen); n+most > l.Room() || n > messageMax || most > messageMax {
 		p.Flush(l)
 		if l.Conn.Flush() != nil || frame.HeaderLen+most > l.Room() {
 			return false
 		}
+	}
+	if most > messageMax { // it is a frame of its own, and is built where it is sent from
+		alone := p.encode(frame.Begin(l.Space(frame.HeaderLen+most), frame.Propose), id, op)
+		frame.Seal(alone)
+		return l.Write(alone)
 	}
 	if len(s.msg) == 0 {
 		s.msg = frame.Begin(s.msg, frame.Propose)

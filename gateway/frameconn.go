@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"sync"
@@ -118,6 +117,9 @@ func (c *frameConn) ready(events uint32, buf []byte, in *request) {
 	n, errno := 0, unix.EAGAIN
 	c.io.Lock()
 	if c.fd >= 0 && !c.paused {
+		if space := c.in.Space(); space != nil {
+			buf = space
+		}
 		n, errno = epoll.Recv(c.fd, buf)
 		if n == len(buf) || n > 0 && events&unix.EPOLLRDHUP != 0 {
 			c.arm() // no further edge would report the rest, or the end of input
@@ -165,7 +167,7 @@ func (c *frameConn) receive(b []byte, in *request, wait bool) (rest []byte, err 
 			return nil, errNotProposal
 		}
 		// The library and the state machine keep the commands.
-		if err := in.decode(bytes.Clone(msg)); err != nil {
+		if err := in.decode(c.in.Keep(msg)); err != nil {
 			return nil, err
 		}
 		if len(in.proposals) == 0 {

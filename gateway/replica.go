@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"bytes"
 	"context"
 
 	"raftrig/gateway/gatewaypb"
@@ -68,6 +69,14 @@ type Proposal struct {
 	Timed *Timed
 	read  gatewaypb.Read // the gateway's own: it does not hand reads to a Replica
 	timed bool
+	alone bool // Command is nearly all of its buffer
+}
+
+// Detach copies the command, unless it keeps little else alive.
+func (p *Proposal) Detach() {
+	if !p.alone {
+		p.Command = bytes.Clone(p.Command)
+	}
 }
 
 // Sink takes the ends of proposals.

@@ -41,6 +41,12 @@ func SetNumber(value []byte, number uint64) {
 	}
 	binary.LittleEndian.PutUint64(value, number)
 	body, src, mask := value[NumberLen:], pattern()[NumberLen:len(value)], ValueMask(number)
+	for le := binary.LittleEndian; len(body) > 32 && len(src) > 32; body, src = body[32:], src[32:] { // unrolled, for large values
+		le.PutUint64(body, le.Uint64(src)^mask)
+		le.PutUint64(body[8:], le.Uint64(src[8:])^mask)
+		le.PutUint64(body[16:], le.Uint64(src[16:])^mask)
+		le.PutUint64(body[24:], le.Uint64(src[24:])^mask)
+	}
 	for len(body) >= 8 && len(src) >= 8 {
 		binary.LittleEndian.PutUint64(body, binary.LittleEndian.Uint64(src)^mask)
 		body, src = body[8:], src[8:]
@@ -81,6 +87,12 @@ func ReadNumber(value []byte) uint64 {
 
 // masked reports whether body is src XORed with mask. Both have the same length.
 func masked(body, src []byte, mask uint64) bool {
+	for le := binary.LittleEndian; len(body) > 32 && len(src) > 32; body, src = body[32:], src[32:] { // as in SetNumber
+		if le.Uint64(body)^le.Uint64(src) != mask || le.Uint64(body[8:])^le.Uint64(src[8:]) != mask ||
+			le.Uint64(body[16:])^le.Uint64(src[16:]) != mask || le.Uint64(body[24:])^le.Uint64(src[24:]) != mask {
+			return false
+		}
+	}
 	for len(body) >= 8 && len(src) >= 8 {
 		if binary.LittleEndian.Uint64(body) != binary.LittleEndian.Uint64(src)^mask {
 			return false

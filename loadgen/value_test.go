@@ -18,7 +18,11 @@ func TestValueTellsOfDamage(t *testing.T) {
 			t.Errorf("%d bytes: number %d, want 77", size, n)
 		}
 		if size > NumberLen {
-			for _, at := range []int{NumberLen, size - 1} {
+			for i := range min(size-NumberLen, 200) { // every byte at both ends, where the loops differ
+				at := NumberLen + i/2
+				if i%2 == 1 {
+					at = size - 1 - i/2
+				}
 				v[at] ^= 0x20
 				if n := ReadNumber(v); n != Damaged {
 					t.Errorf("%d bytes, byte %d flipped: number %d", size, at, n)

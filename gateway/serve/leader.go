@@ -1,7 +1,6 @@
 package serve
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -132,7 +131,7 @@ func Until(ctx context.Context, ok func() bool) error {
 // state machine: with random keys, several times the state.
 func Detach(batch []gateway.Proposal) {
 	for i := range batch {
-		batch[i].Command = bytes.Clone(batch[i].Command)
+		batch[i].Detach()
 	}
 }
 

@@ -229,15 +229,22 @@ func (c *Conn) Pending() int {
 // Write copies b to the out buffer, whole or not at all: false says that there
 // is no room for it now. Flush sends it.
 func (c *Conn) Write(b []byte) bool {
-	if len(b) > len(c.out)-c.outW {
-		if len(b) > c.Room() {
-			return false
-		}
+	if len(b) > c.Room() {
+		return false
+	}
+	c.outW += copy(c.Space(len(b))[:len(b)], b)
+	return true
+}
+
+// Space returns an empty slice of the out buffer with room for n bytes, which
+// must not exceed Room. What is appended to it and passed to Write, with no
+// other call in between, is not copied.
+func (c *Conn) Space(n int) []byte {
+	if n > len(c.out)-c.outW {
 		c.outW = copy(c.out, c.out[c.outR:c.outW])
 		c.outR = 0
 	}
-	c.outW += copy(c.out[c.outW:], b)
-	return true
+	return c.out[c.outW : c.outW : c.outW+n]
 }
 
 // Flush hands the out buffer to the socket. What it does not take now leaves

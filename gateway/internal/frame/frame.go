@@ -3,8 +3,10 @@
 package frame
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 )
@@ -60,6 +62,10 @@ func Append(b []byte, kind Kind, m proto.Message) ([]byte, error) {
 // and its buffer grows with the bytes received, not with the length announced.
 type Splitter struct{ partial []byte }
 
+// A frame of at least largeFrame bytes gets a buffer of its exact length, once one part in
+// trustedPart of it has arrived. Space and Keep then spare its copies.
+const largeFrame, trustedPart = 128 << 10, 8
+
 // Reset discards an incomplete frame.
 func (s *Splitter) Reset() { s.partial = s.partial[:0] }
 
@@ -80,17 +86,48 @@ func (s *Splitter) Next(in *[]byte) (kind Kind, msg []byte, ok bool, err error) 
 		return 0, nil, false, nil
 	}
 	kind, n, err := Header(s.partial)
-	if err != nil || !s.fill(in, HeaderLen+n) {
+	if err != nil {
 		return 0, nil, false, err
+	}
+	end := HeaderLen + n
+	if end >= largeFrame && end > cap(s.partial) && end <= trustedPart*(len(s.partial)+len(*in)) {
+		s.partial = append(make([]byte, 0, end), s.partial...)
+	}
+	if !s.fill(in, end) {
+		return 0, nil, false, nil
 	}
 	msg = s.partial[HeaderLen:]
 	s.Reset()
 	return kind, msg, true, nil
 }
 
+// Space returns the missing part of a large frame, or nil. Input that is read into its start
+// and then passed to Next is not copied.
+func (s *Splitter) Space() []byte {
+	if len(s.partial) < HeaderLen || cap(s.partial) < largeFrame {
+		return nil
+	}
+	if _, n, err := Header(s.partial); err != nil || HeaderLen+n != cap(s.partial) {
+		return nil
+	}
+	return s.partial[len(s.partial):cap(s.partial)]
+}
+
+// Keep returns the message that Next has just returned, in memory that is the caller's.
+func (s *Splitter) Keep(msg []byte) []byte {
+	whole := s.partial[:cap(s.partial)]
+	if len(whole) < largeFrame || len(whole) != HeaderLen+len(msg) || &whole[HeaderLen] != &msg[0] {
+		return bytes.Clone(msg)
+	}
+	s.partial = nil
+	return msg
+}
+
 // fill moves bytes from *in until the incomplete frame has n of them.
 func (s *Splitter) fill(in *[]byte, n int) bool {
 	take := min(max(n-len(s.partial), 0), len(*in))
-	s.partial, *in = append(s.partial, (*in)[:take]...), (*in)[take:]
+	had := len(s.partial)
+	s.partial = slices.Grow(s.partial, take)[:had+take]
+	*in = (*in)[copy(s.partial[had:], *in):] // unlike append, copy skips bytes that are in place
 	return len(s.partial) >= n
 }
