@@ -12,6 +12,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"raftrig/internal/render"
 	"raftrig/internal/system/exit"
@@ -78,7 +79,7 @@ type Programs struct {
 }
 
 // Run measures rows. A row that fails does not end the table, but is an error
-// afterwards. The table has all that was measured, also with an error.
+// afterwards. Each row is reported to progress at once. The table has all that was measured, also with an error.
 func Run(ctx context.Context, programs Programs, rows []Row, rounds int, progress io.Writer) (table Table, err error) {
 	w, err := newWorkspace(ctx, programs, progress)
 	if err != nil {
@@ -86,11 +87,15 @@ func Run(ctx context.Context, programs Programs, rows []Row, rounds int, progres
 	}
 	defer func() { err = errors.Join(err, w.remove()) }()
 	for i, row := range rows {
-		fmt.Fprintf(progress, "%d/%d %s\n", i+1, len(rows), row.Name)
-		table = append(table, row.measure(ctx, w, rounds))
+		fmt.Fprintf(progress, "%d/%d %s: ", i+1, len(rows), row.Name)
+		began := time.Now()
+		result := row.measure(ctx, w, rounds)
 		if ctx.Err() != nil {
-			return table[:i], errors.New("interrupted")
+			fmt.Fprintln(progress)
+			return table, errors.New("interrupted")
 		}
+		table = append(table, result)
+		fmt.Fprintf(progress, "%v; the row took %.0f s\n", result, time.Since(began).Seconds())
 	}
 	return table, table.failures()
 }
@@ -118,6 +123,7 @@ func (r Row) measure(ctx context.Context, w *workspace, rounds int) Result {
 			break
 		}
 		result.Subject, result.Baseline = append(result.Subject, subject.value), append(result.Baseline, baseline.value)
+		result.Runs = subject.runs
 		if subject.invalid || baseline.invalid {
 			result.Invalid++
 		}

@@ -66,13 +66,16 @@ func TestRounds(t *testing.T) {
 			return s, nil
 		}}
 	}
-	row := Row{Name: "reads/small", subject: side("a", sample{value: 100}, sample{200, true}), baseline: side("b", sample{value: 400}, sample{value: 400})}
+	row := Row{Name: "reads/small", subject: side("a", sample{value: 100}, sample{value: 200, invalid: true}), baseline: side("b", sample{value: 400}, sample{value: 400})}
 	table := Table{row.measure(t.Context(), &workspace{dir: t.TempDir()}, 4)}
 	text := strings.Join(strings.Fields(table.Document().Text(0)), " ")
 	for _, want := range []string{"reads/small 150 req/s 400 req/s 3.00 (2.00-4.00) b", "reads/small: no leader", "1 of 2 rounds had an INVALID run"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in %s", want, text)
 		}
+	}
+	if line := table[0].String(); line != "FAILED: no leader" {
+		t.Errorf("its line of progress is %q", line)
 	}
 	if err := table.failures(); order != "abbaa" || err == nil || !strings.Contains(err.Error(), "ONLY=reads/small") {
 		t.Errorf("order %s: %v", order, err)
@@ -83,7 +86,7 @@ func TestRounds(t *testing.T) {
 func TestRealRows(t *testing.T) {
 	short.Skip(t, "installs raftrig")
 	checkout, _ := filepath.Abs("../../..")
-	selected, err := Select(strings.Fields("make/small rig.Run/small values/small keys/small submit/small"))
+	selected, err := Select(strings.Fields("make/small rig.Run/small values/small stored/small keys/small submit/small records/small"))
 	if err != nil {
 		t.Fatal(err)
 	}

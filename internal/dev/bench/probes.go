@@ -1,13 +1,14 @@
 package bench
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,6 +30,7 @@ type probe struct {
 type sample struct {
 	value   float64
 	invalid bool // it is the rate of an INVALID run
+	runs    int  // that a timed command made
 }
 
 func (p probe) describe() string { return cmp.Or(p.line, p.name) }
@@ -42,8 +44,21 @@ func (p probe) named(name string) probe {
 func elapsed(line string) probe {
 	return probe{line: line, unit: seconds, take: func(ctx context.Context, w *workspace) (sample, error) {
 		took, err := w.timed(ctx, line)
-		return sample{value: took.Seconds()}, err
+		return sample{value: took.Seconds(), runs: len(w.records)}, err
 	}}
+}
+
+// despiteInvalid is for a command that reports an INVALID run as a failure. That record shows that it has worked.
+func despiteInvalid(p probe) probe {
+	take := p.take
+	p.take = func(ctx context.Context, w *workspace) (sample, error) {
+		s, err := take(ctx, w)
+		if slices.ContainsFunc(w.records, func(run *record.Run) bool { return !run.Verdict.Valid }) {
+			err = nil
+		}
+		return s, err
+	}
+	return p
 }
 
 // throughput is the rate of a command's run.
@@ -55,7 +70,7 @@ func throughput(line string) probe {
 		if len(w.records) != 1 || w.records[0].Throughput() == 0 {
 			return sample{}, fmt.Errorf("%s: it measured no throughput", line)
 		}
-		return sample{w.records[0].Throughput(), !w.records[0].Verdict.Valid}, nil
+		return sample{value: w.records[0].Throughput(), invalid: !w.records[0].Verdict.Valid}, nil
 	}}
 }
 
@@ -69,6 +84,19 @@ var loadTime = probe{name: "its time under load", derived: true, take: func(_ co
 	}
 	return s, err
 }}
+
+// loadTimeAnd adds to loadTime a wait that is part of the command's method.
+func loadTimeAnd(wait time.Duration, of string) probe {
+	return probe{name: fmt.Sprintf("%s, and %v %s", loadTime.name, wait, of), derived: true, take: func(ctx context.Context, w *workspace) (sample, error) {
+		s, err := loadTime.take(ctx, w)
+		return sample{value: s.value + wait.Seconds()}, err
+	}}
+}
+
+// bound is a rate that follows from a row's options.
+func bound(name string, rate float64) probe {
+	return probe{name: name, take: func(context.Context, *workspace) (sample, error) { return sample{value: rate}, nil }}
+}
 
 // fillTime is the baseline of a run with PRELOAD: its time under load, and a write per key at its throughput.
 var fillTime = probe{name: "the load, and a write per key at its rate", derived: true, take: func(ctx context.Context, w *workspace) (sample, error) {
@@ -91,17 +119,9 @@ func inCheckout(p probe) probe {
 	return p
 }
 
-// throughMake is the time of a client run by make. Make reports an INVALID run as a failure,
-// so its record shows that it has worked.
+// throughMake is the time of a client run by make.
 func throughMake(options string) probe {
-	line := `make -C "$CHECKOUT/etcdraft" client OUT="$PWD/results" ` + options
-	return inCheckout(probe{line: line, unit: seconds, take: func(ctx context.Context, w *workspace) (sample, error) {
-		took, err := w.timed(ctx, line)
-		if len(w.records) == 1 && !w.records[0].Verdict.Valid {
-			err = nil
-		}
-		return sample{value: took.Seconds()}, err
-	}})
+	return inCheckout(despiteInvalid(elapsed(`make -C "$CHECKOUT/etcdraft" client OUT="$PWD/results" ` + options)))
 }
 
 // throughGo is the time of a call of rig.Run.
@@ -115,42 +135,41 @@ func throughGo(options string) probe {
 		began := time.Now()
 		run, err := rig.Run(ctx, config)
 		w.records = []*record.Run{run}
-		return sample{value: time.Since(began).Seconds()}, err
+		return sample{value: time.Since(began).Seconds(), runs: 1}, err
 	}})
 }
 
-// sockets is the floor of large writes to three nodes: each value crosses loopback three times,
-// in batches.
-func sockets(size int) probe {
-	const hops, batch, window = 3, 1 << 20, 500 * time.Millisecond
-	return probe{name: "three copies over a bare socket", take: func(context.Context, *workspace) (sample, error) {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
+// amongCopies takes p while the results have so many further copies of the scene's record, a minute apart.
+func amongCopies(copies int, p probe) probe {
+	take := p.take
+	p.take = func(ctx context.Context, w *workspace) (s sample, err error) {
+		run, err := record.Read(filepath.Join(w.dir, sceneRecord))
 		if err != nil {
-			return sample{}, err
+			return s, err
 		}
-		defer listener.Close()
-		sender, err := net.Dial("tcp", listener.Addr().String())
+		dir := filepath.Join(w.results(), "copies")
+		defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+		err = os.Mkdir(dir, 0o755)
+		for i := 0; i < copies && err == nil; i++ {
+			run.Started = run.Started.Add(-time.Minute)
+			var text bytes.Buffer // record.Write would sync each
+			err = errors.Join(record.Print(&text, run), os.WriteFile(filepath.Join(dir, record.FileName(run)+".json"), text.Bytes(), 0o644))
+		}
 		if err != nil {
-			return sample{}, err
+			return s, err
 		}
-		defer sender.Close()
-		receiver, err := listener.Accept()
-		if err != nil {
-			return sample{}, err
-		}
-		defer receiver.Close()
-		go func() {
-			values := make([]byte, batch)
-			for err := error(nil); err == nil; { // until it is closed
-				_, err = sender.Write(values)
-			}
-		}()
-		values, bytes, began := make([]byte, batch), 0.0, time.Now()
-		for ; time.Since(began) < window; bytes += batch {
-			if _, err := io.ReadFull(receiver, values); err != nil {
-				return sample{}, err
-			}
-		}
-		return sample{value: bytes / float64(size) / hops / time.Since(began).Seconds()}, nil
-	}}
+		return take(ctx, w)
+	}
+	return p
 }
+
+// decoding is the floor of a command that reads all results.
+var decoding = probe{name: "decoding the records on one core", take: func(_ context.Context, w *workspace) (sample, error) {
+	began := time.Now()
+	for _, path := range w.recordFiles() {
+		if _, err := record.Read(path); err != nil {
+			return sample{}, err
+		}
+	}
+	return sample{value: time.Since(began).Seconds()}, nil
+}}

@@ -1,6 +1,11 @@
 package bench
 
-import "slices"
+import (
+	"fmt"
+	"runtime"
+	"slices"
+	"time"
+)
 
 // The inputs avoid the defaults, on which raftrig was tuned. Windows are as short as a feature
 // allows, so that the table takes minutes.
@@ -9,6 +14,8 @@ const (
 	// brief is for rows that take a command's time, and warm for those that take a run's rate.
 	brief = " WARMUP=0s MEASURE=0.5s"
 	warm  = " WARMUP=2s WARM_JIT=1 MEASURE=1s" // until the cluster has settled
+	// common is a warm run behind the common front end.
+	common = "FRONTEND=common" + warm
 	// Clusters that stay up avoid the ports of a user's own.
 	ports = " PORT=18410 RAFT_PORT=18411"
 	// sceneRecord is a copy of the record of a scene's run.
@@ -21,7 +28,7 @@ var sizes = [...]string{"small", "large"}
 type pair [len(sizes)]string
 
 // rows returns the table. Rows that share a scene are consecutive.
-func rows() []Row { return slices.Concat(entries(), loads(), onCluster(), series()) }
+func rows() []Row { return slices.Concat(entries(), loads(), deployments(), onCluster(), series()) }
 
 // both returns a feature's rows for the two inputs.
 func both(feature string, inputs pair, sides func(input string) (subject, baseline probe)) (rows []Row) {
@@ -49,7 +56,6 @@ func entries() []Row {
 
 // loads are the dimensions of one run.
 func loads() []Row {
-	const common = "FRONTEND=common" + warm
 	beside := func(name, subject, baseline string) func(string) (probe, probe) {
 		return func(input string) (probe, probe) {
 			return throughput(subject + " " + input), throughput(baseline + " " + input).named(name)
@@ -60,6 +66,9 @@ func loads() []Row {
 	return slices.Concat(
 		both("values", values, func(input string) (probe, probe) {
 			return throughput(client + common + " " + input), sockets(bytes[input])
+		}),
+		both("stored", values, func(input string) (probe, probe) {
+			return throughput(client + common + " " + input), storingSockets(bytes[input])
 		}),
 		both("native", values, beside("the common front end", client+"FRONTEND=native"+warm, client+common)),
 		both("hashiraft", values, beside("etcdraft", "raftrig hashiraft client "+common, client+common)),
@@ -79,6 +88,33 @@ func loads() []Row {
 	)
 }
 
+// deployments are the options that describe a sharded service.
+func deployments() []Row {
+	groups := pair{"RAFT_GROUPS=48", "RAFT_GROUPS=4096"}
+	zones := pair{"ZONES=a,b,c RTT=10ms THREADS=20", "ZONES=a,a,b,b,c,c,d RTT=40ms THREADS=1000"}
+	perRoundTrip := map[string]float64{zones[0]: 20 / 0.010, zones[1]: 1000 / 0.040}
+	return slices.Concat(
+		commands("groups-start", client+"MODE=open RATE=700"+brief, groups),
+		both("groups-rate", groups, func(input string) (probe, probe) {
+			const line = client + common + " THREADS=500 "
+			// Writes to different groups share no append.
+			return throughput(line + input), throughput(line + "'SERVER_FLAGS=-max-batch 1'").named("one group that appends each write alone")
+		}),
+		both("apply", pair{"30us", "2ms"}, func(cost string) (probe, probe) {
+			const nodes = 3
+			each, _ := time.ParseDuration(cost)
+			cores := min(nodes, runtime.NumCPU())
+			return throughput(client + common + " APPLY=" + cost), bound(fmt.Sprintf("%d cores that only apply", cores), float64(cores)/nodes/each.Seconds())
+		}),
+		commands("zones-start", client+"DISK=gp3"+brief, zones),
+		both("zones-rate", zones, func(input string) (probe, probe) {
+			return throughput(client + common + " " + input), bound("THREADS per round trip", perRoundTrip[input])
+		}),
+		commands("sizing", "raftrig choose 'SLO=p90<80ms' QUICK=1 WINDOW=1s PAUSE=0 PRODUCTS=etcdraft",
+			pair{"RATE=400 ONLY=healthy", "RATE=1k RAFT_GROUPS=48 APPLY=20us SIZE=1k ZONES=a,b,c"}),
+	)
+}
+
 // onCluster are the commands that use a running cluster or its results.
 func onCluster() (rows []Row) {
 	version := elapsed("raftrig version").named("raftrig version")
@@ -94,6 +130,8 @@ func onCluster() (rows []Row) {
 		add("timeline", elapsed("raftrig etcdraft timeline"), reading)
 		add("submit", elapsed("raftrig submit RECORD="+sceneRecord), reading)
 		add("report", elapsed("raftrig report"), reading)
+		copies := [...]int{30, 1000}[i]
+		add("records", amongCopies(copies, elapsed("raftrig report")), amongCopies(copies, decoding))
 		add("doctor", elapsed("raftrig doctor "+pair{"PRODUCTS=etcdraft", ""}[i]), version)
 		add("predict", elapsed("raftrig predict "+pair{"PRODUCTS=etcdraft RTT=3ms", "RTT=70ms SYNC_LATENCY=4ms RATE=30k"}[i]), version)
 		add("status", on("status"), version)
@@ -121,15 +159,19 @@ func series() []Row {
 			return elapsed(product + "up conformance clean FRONTEND=common " + input + ports), elapsed(product + "up clean FRONTEND=common" + ports).named("up and clean alone")
 		}),
 		commands("demo", "raftrig demo"+brief, loads),
-		commands("calm", "raftrig calm RUNS=2"+brief, loads),
+		both("calm", loads, func(input string) (probe, probe) {
+			return despiteInvalid(elapsed("raftrig calm RUNS=1" + brief + " " + input)), loadTimeAnd(10*time.Second, "of an idle host")
+		}),
 		commands("agree", product+"up agree clean PAUSE=0"+brief+ports, loads),
 		commands("stall", product+"up stall clean PAUSE=0 RATE=300 MS=100 WARMUP=0s MEASURE=8.1s"+ports, loads),
 		commands("sweep", product+"up sweep clean RATES=700,3k REPEATS=1 PAUSE=0"+brief+ports, loads),
 		commands("edge", product+"up edge clean START=2k RUNS=2 REPEATS=1 WINDOW=1s PAUSE=0"+brief+ports, loads),
 		commands("compare", "raftrig compare RATE=300 WINDOW=1s RTT=7ms ONLY=moderate"+only, loads),
-		commands("groups", "raftrig compare RATE=300 WINDOW=1s ONLY=idle,active"+only, pair{"RAFT_GROUPS=5", "RAFT_GROUPS=300"}),
-		commands("choose", "raftrig choose 'SLO=p99<80ms' QUICK=1"+only, pair{"ONLY=crashes " + loads[0], loads[1]}),
-		commands("recheck", "raftrig recheck QUICK=1", pair{"PRODUCTS=etcdraft", "PRODUCTS=etcdraft,hashiraft,dragonboat"}),
+		commands("groups", "raftrig compare RATE=300 WINDOW=1s PAUSE=0 ONLY=idle,active"+only, pair{"RAFT_GROUPS=5", "RAFT_GROUPS=300"}),
+		commands("choose", "raftrig choose 'SLO=p99<80ms' QUICK=1 PAUSE=0"+only, pair{"ONLY=crashes " + loads[0], "ONLY=rate WINDOW=1s TIME_LIMIT=30s " + loads[1]}),
+		both("recheck", pair{"etcdraft", "hashiraft,dragonboat"}, func(products string) (probe, probe) {
+			return elapsed("raftrig recheck QUICK=1 PRODUCTS=" + products), loadTimeAnd(4*time.Second, "of calibration")
+		}),
 		commands("operations", "raftrig operations ONLY=spike RATE=300 WARMUP=0s"+only, pair{"STATE=1M", "STATE=100M"}),
 		commands("ab", product+"ab B=SNAPSHOT_EVERY=50000 PAIRS=7 PAUSE=0 WARMUP=0s MEASURE=0.2s", loads),
 		commands("tune", product+"tune TRY=GOGC=100,400 RUNS=4 PAIRS=7 PAUSE=0 WARMUP=0s MEASURE=0.2s", loads),

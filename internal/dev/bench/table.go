@@ -24,6 +24,8 @@ type Result struct {
 	Subject  []float64 `json:"subject"`
 	Beside   string    `json:"beside"`
 	Baseline []float64 `json:"baseline"`
+	// Runs is how many records the subject wrote in its last round.
+	Runs int `json:"runs,omitempty"`
 	// Invalid counts the rounds with a rate from an INVALID run.
 	Invalid int    `json:"invalid,omitempty"`
 	Failure string `json:"failure,omitempty"`
@@ -39,6 +41,23 @@ func (r Result) gaps() (gaps []float64) {
 		gaps = append(gaps, gap)
 	}
 	return gaps
+}
+
+// gap is the median of the gaps, with their range.
+func (r Result) gap() string {
+	gaps := r.gaps()
+	if len(gaps) == 1 {
+		return fmt.Sprintf("%.2f", gaps[0])
+	}
+	return fmt.Sprintf("%.2f (%.2f-%.2f)", median(gaps), slices.Min(gaps), slices.Max(gaps))
+}
+
+// String is the line that reports a row as soon as it has been measured.
+func (r Result) String() string {
+	if r.Failure != "" {
+		return "FAILED: " + r.Failure
+	}
+	return fmt.Sprintf("%s beside %s, a gap of %s", r.Unit.format(median(r.Subject)), r.Unit.format(median(r.Baseline)), r.gap())
 }
 
 // Table is the result of Run.
@@ -59,12 +78,7 @@ func (t Table) Document() render.Document {
 			rows = append(rows, []string{r.Row, "FAILED"})
 			continue
 		}
-		gaps := r.gaps()
-		gap := fmt.Sprintf("%.2f", median(gaps))
-		if len(gaps) > 1 {
-			gap += fmt.Sprintf(" (%.2f-%.2f)", slices.Min(gaps), slices.Max(gaps))
-		}
-		rows = append(rows, []string{r.Row, r.Unit.format(median(r.Subject)), r.Unit.format(median(r.Baseline)), gap, r.Beside})
+		rows = append(rows, []string{r.Row, r.Unit.format(median(r.Subject)), r.Unit.format(median(r.Baseline)), r.gap(), r.Beside})
 	}
 	return render.Document{
 		render.Styled{Rows: rows, First: 1, End: 4},

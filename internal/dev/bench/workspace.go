@@ -21,6 +21,9 @@ import (
 // stopTime is how long an interrupted command has to stop its clusters.
 const stopTime = 30 * time.Second
 
+// commandLimit ends a timed command, so that one that hangs costs only its row.
+const commandLimit = 2 * time.Minute
+
 // workspace is a temporary working directory.
 type workspace struct {
 	Programs
@@ -108,8 +111,13 @@ func (w *workspace) run(ctx context.Context, line string) (time.Duration, error)
 // timed is run, and sets records.
 func (w *workspace) timed(ctx context.Context, line string) (time.Duration, error) {
 	earlier := w.recordFiles()
-	took, err := w.run(ctx, line)
 	w.records = nil
+	limited, cancel := context.WithTimeout(ctx, commandLimit)
+	defer cancel()
+	took, err := w.run(limited, line)
+	if limited.Err() != nil { // an interrupted run has the status of an INVALID one
+		return took, fmt.Errorf("%s: it did not end within %v", line, commandLimit)
+	}
 	for _, path := range w.recordFiles() {
 		if slices.Contains(earlier, path) {
 			continue
