@@ -7,9 +7,10 @@ import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"io"
-	"regexp"
 	"slices"
 	"sync"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // indenter encodes values as indented JSON into a buffer that it reuses.
@@ -37,7 +38,7 @@ func (x *indenter) text(v any) ([]byte, error) {
 var recordIndenters = sync.Pool{New: func() any { return newIndenter("") }}
 
 // signalList matches the numbers of a Signal, which take a third of the space on one line.
-var signalList = regexp.MustCompile(`"(at_s|values)": \[\n[-+.,e\d\s]*\]`)
+var signalList = lazyre.New(`"(at_s|values)": \[\n[-+.,e\d\s]*\]`)
 
 // Print writes the record as it would be written to a file.
 func Print(w io.Writer, r *Run) error {

@@ -6,12 +6,13 @@ import (
 	"maps"
 	"os"
 	"path"
-	"regexp"
 	"runtime"
 	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // Commit is the commit that raftrig was built from. A build sets it by
@@ -68,7 +69,7 @@ func readEnvironment(root fs.FS) Environment {
 // bootParameterRE matches the parameters of the kernel that decide how fast and
 // how evenly it runs. A record goes to others, and the rest of the line names
 // disks and may hold secrets.
-var bootParameterRE = regexp.MustCompile(`^(amd_pstate|cgroup_disable|clocksource|cpufreq\.\w+|cpuidle\.\w+|` +
+var bootParameterRE = lazyre.New(`^(amd_pstate|cgroup_disable|clocksource|cpufreq\.\w+|cpuidle\.\w+|` +
 	`default_hugepagesz|hugepages|hugepagesz|idle|intel_idle\.\w+|intel_pstate|irqaffinity|isolcpus|kpti|maxcpus|mitigations|` +
 	`nmi_watchdog|no_timer_check|nohz|nohz_full|nopti|nosmt|nospectre_v[12]|nowatchdog|nr_cpus|numa_balancing|preempt|` +
 	`processor\.\w+|psi|pti|rcu_nocbs|rcu_nocb_poll|retbleed|skew_tick|spec_store_bypass_disable|spectre_v2|srbds|` +

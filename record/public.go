@@ -7,11 +7,11 @@ import (
 	"maps"
 	"net/netip"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/secret"
 )
 
@@ -118,7 +118,7 @@ func (r *Run) withoutNames(names map[string]string) (*Run, error) {
 }
 
 // quotedRE is a name that a user has given to a stream or the like, as Signal.Of has it.
-var quotedRE = regexp.MustCompile(`"(\\.|[^"\\])*"`)
+var quotedRE = lazyre.New(`"(\\.|[^"\\])*"`)
 
 // numberParts adds a number in place of each such name. The diagnosis has them from the signals.
 func (r *Run) numberParts(names map[string]string) {
@@ -172,13 +172,13 @@ func isTerm(of reflect.Type, field string) bool {
 }
 
 // detailRE ends the part of a line of Observed.Missing that says what is missing.
-var detailRE = regexp.MustCompile(`: | \(| at | "`)
+var detailRE = lazyre.New(`: | \(| at | "`)
 
 var (
-	urlRE  = regexp.MustCompile(`\w+://[^\s"']+`)
-	ipv4RE = regexp.MustCompile(`\d{1,3}(\.\d{1,3}){3}(:\d+)?`)
-	ipv6RE = regexp.MustCompile(`[0-9a-fA-F]{0,4}(:[0-9a-fA-F]{0,4}){2,7}`)
-	pathRE = regexp.MustCompile(`(^|[^\w.)/])~?(/[\w.@%+~-]+)+/?`)
+	urlRE  = lazyre.New(`\w+://[^\s"']+`)
+	ipv4RE = lazyre.New(`\d{1,3}(\.\d{1,3}){3}(:\d+)?`)
+	ipv6RE = lazyre.New(`[0-9a-fA-F]{0,4}(:[0-9a-fA-F]{0,4}){2,7}`)
+	pathRE = lazyre.New(`(^|[^\w.)/])~?(/[\w.@%+~-]+)+/?`)
 )
 
 // hider replaces what names has, as words of their own, and all that looks like an
@@ -216,7 +216,7 @@ func hider(names map[string]string) func(string) string {
 }
 
 // domainRE is what may follow a host's short name.
-var domainRE = regexp.MustCompile(`^(\.[\w-]+)+`)
+var domainRE = lazyre.New(`^(\.[\w-]+)+`)
 
 // replaceWord where it is not a part of a longer one, and a domain behind it.
 func replaceWord(s, word, by string) string {

@@ -2,16 +2,16 @@ package record
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/secret"
 )
 
 // knownPhraseRE is the allowlist for the text of an error or a log line. No pattern tells a host's
 // name from another word, so a public record keeps only these phrases.
-var knownPhraseRE = regexp.MustCompile(`(?i)\b(` + strings.Join([]string{
+var knownPhraseRE = lazyre.New(`(?i)\b(` + strings.Join([]string{
 	`^not made|there is no follower left|unsupported operation`, // parseLegacyFault reads these
 	`no reply by the end of the run|no reason was given|no reply|got [1-5]\d\d|exit status \d+`,
 	`connection (refused|reset|closed|lost)|broken pipe|no route to host|no such host|network is unreachable|EOF`,

@@ -3,12 +3,12 @@ package record
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/typed"
 	"raftrig/internal/workload"
@@ -40,8 +40,8 @@ func ParseSLO(text string) (SLO, error) {
 
 var (
 	operators        = strings.NewReplacer("≤", "<", "≥", ">")
-	spaceBeforeBound = regexp.MustCompile(`(?i)([^\s,.])\s+((?:[a-z]+\.)?(?:p\d|rate))`)
-	rankWithoutPoint = regexp.MustCompile(`^99(\d\d?)$`)
+	spaceBeforeBound = lazyre.New(`(?i)([^\s,.])\s+((?:[a-z]+\.)?(?:p\d|rate))`)
+	rankWithoutPoint = lazyre.New(`^99(\d\d?)$`)
 )
 
 func parseBound(text string) (b Bound, err error) {

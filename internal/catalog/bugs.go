@@ -1,10 +1,11 @@
 package catalog
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // Bug is a known bug of a product, with the symptom by which a search recognizes it.
@@ -23,7 +24,7 @@ type Bug struct {
 	Text string
 }
 
-var versionsRE = regexp.MustCompile(`^` + span + `(, ` + span + `)*$`)
+var versionsRE = lazyre.New(`^` + span + `(, ` + span + `)*$`)
 
 // parseBug reads "title | in: releases | violates: list | nodes: list | after: list | text: text | see: address".
 func parseBug(name, value string) (b Bug, ok bool) {

@@ -140,14 +140,18 @@ func Read(checkout fs.FS) ([]Product, error) {
 }
 
 // The root Makefile reads the same lines, so they must mean the same to make: no $, # or \.
+// Most lines are a textKeyRE and a long text, over which a pattern would slow the start of every program.
+var textKeyRE = regexp.MustCompile(`^((option|build|unread)\.[A-Z][A-Z0-9_]*|advice\.[a-z-]+|bug\.[a-z0-9-]+|(tune|log)\.[\w.-]+)$`)
+
 var lineRE = regexp.MustCompile(`^(class := (gateway|library|system)|order := \d\d|data := written|jit-warmup := \d+s|versions := ` + span + `(, ` + span + `)*|default-version := ` + release +
-	`|takes := [A-Z0-9_ ]+|variable\.[A-Z][A-Z0-9_]* := (ENDPOINTS|CACERT|CERT|KEY)|((option|build|unread)\.[A-Z][A-Z0-9_]*|advice\.[a-z-]+|bug\.[a-z0-9-]+|(tune|log)\.[\w.-]+) := [^$#\\]+)$`)
+	`|takes := [A-Z0-9_ ]+|variable\.[A-Z][A-Z0-9_]* := (ENDPOINTS|CACERT|CERT|KEY))$`)
 
 func (p *Product) set(line string) bool {
-	if !lineRE.MatchString(line) {
+	key, value, _ := strings.Cut(line, " := ")
+	isText := textKeyRE.MatchString(key) && value != "" && !strings.ContainsAny(value, `$#\`)
+	if !isText && !lineRE.MatchString(line) {
 		return false
 	}
-	key, value, _ := strings.Cut(line, " := ")
 	switch kind, name, _ := strings.Cut(key, "."); kind {
 	case "class":
 		p.Class = Class(value)

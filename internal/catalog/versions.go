@@ -2,10 +2,11 @@ package catalog
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // Versions are the releases that a product supports, as its builtin.mk states them: parts such as
@@ -18,7 +19,7 @@ const (
 	span    = release + `( or later| to (\d+(\.\d+)?|` + release + `))?`
 )
 
-var releaseRE = regexp.MustCompile(`^` + release + `$`)
+var releaseRE = lazyre.New(`^` + release + `$`)
 
 // IsRelease reports whether the text is a complete version, without a leading v.
 func IsRelease(text string) bool { return releaseRE.MatchString(text) }

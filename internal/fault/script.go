@@ -3,12 +3,12 @@ package fault
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/listing"
 	"raftrig/record"
 )
@@ -80,7 +80,7 @@ var forms = []form{
 
 const wantTime = "expected a duration with a unit, such as 10s or 500ms"
 
-var decimalComma = regexp.MustCompile(`\d+,\d+(%|[mµμu]?s|m|h)`)
+var decimalComma = lazyre.New(`\d+,\d+(%|[mµμu]?s|m|h)`)
 
 // Parse reads a script for a cluster of so many nodes. Steps are parted by line ends and
 // semicolons, and # begins a comment:

@@ -3,13 +3,13 @@ package fault
 import (
 	"fmt"
 	"os"
-	"regexp"
 	"strings"
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
 	"raftrig/internal/system/osfile"
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/textfile"
 	"raftrig/internal/text/typed"
 )
@@ -54,24 +54,24 @@ func parseGrowing(text string, nodes int) (Script, error) {
 
 // respellings turn the usual variants of a step into its grammar.
 var respellings = []struct {
-	*regexp.Regexp
+	*lazyre.Regexp
 	by string
 }{
-	{regexp.MustCompile(` ?(±|\+/-|\+-) ?`), "+-"},
-	{regexp.MustCompile(`^\+ `), "+"},
-	{regexp.MustCompile(` ,`), ","},
-	{regexp.MustCompile(`( |, ?)zones `), "${1}zone "},
-	{regexp.MustCompile(`(\d) %`), "$1%"},
-	{regexp.MustCompile(`\bnodes? ?(\d)`), "$1"},
-	{regexp.MustCompile(`(\d) ?(ms|msec)\b`), "${1}ms"},
-	{regexp.MustCompile(`(\d) ?(us|usec)\b`), "${1}us"},
-	{regexp.MustCompile(`(\d) ([µμ]s)\b`), "$1$2"},
-	{regexp.MustCompile(`(\d) ?(s|secs?|seconds?)\b`), "${1}s"},
-	{regexp.MustCompile(`(\d) ?(m|mins?|minutes?)\b`), "${1}m"},
-	{regexp.MustCompile(`(\d) ?(h|hours?)\b`), "${1}h"},
-	{regexp.MustCompile(`\b(slow|stall|fill)[ _]disk\b`), "$1-disk"},
-	{regexp.MustCompile(`\bpower[ _]?off\b`), "power-off"},
-	{regexp.MustCompile(`\bdefrag\b`), "defragment"},
+	{lazyre.New(` ?(±|\+/-|\+-) ?`), "+-"},
+	{lazyre.New(`^\+ `), "+"},
+	{lazyre.New(` ,`), ","},
+	{lazyre.New(`( |, ?)zones `), "${1}zone "},
+	{lazyre.New(`(\d) %`), "$1%"},
+	{lazyre.New(`\bnodes? ?(\d)`), "$1"},
+	{lazyre.New(`(\d) ?(ms|msec)\b`), "${1}ms"},
+	{lazyre.New(`(\d) ?(us|usec)\b`), "${1}us"},
+	{lazyre.New(`(\d) ([µμ]s)\b`), "$1$2"},
+	{lazyre.New(`(\d) ?(s|secs?|seconds?)\b`), "${1}s"},
+	{lazyre.New(`(\d) ?(m|mins?|minutes?)\b`), "${1}m"},
+	{lazyre.New(`(\d) ?(h|hours?)\b`), "${1}h"},
+	{lazyre.New(`\b(slow|stall|fill)[ _]disk\b`), "$1-disk"},
+	{lazyre.New(`\bpower[ _]?off\b`), "power-off"},
+	{lazyre.New(`\bdefrag\b`), "defragment"},
 }
 
 // canonical returns a step in lower case, with single spaces and without invisible

@@ -3,10 +3,10 @@ package fault
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/listing"
 )
 
@@ -21,8 +21,8 @@ const (
 
 var (
 	// endsInLetter matches zones that have a letter of their own, such as b and us-east-1b.
-	endsInLetter = regexp.MustCompile(`(?:^|[^a-z])([a-z])$`)
-	numbered     = regexp.MustCompile(`^zone \d+$`)
+	endsInLetter = lazyre.New(`(?:^|[^a-z])([a-z])$`)
+	numbered     = lazyre.New(`^zone \d+$`)
 
 	errNoZones = errors.New("the nodes have no zones: add ZONES=a,b,c, or for a fleet NODE1_ZONE and so on in .env")
 )

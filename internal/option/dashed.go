@@ -2,10 +2,10 @@ package option
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"raftrig/internal/option/knobs"
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/typed"
 )
 
@@ -20,7 +20,7 @@ func Dashed(name string) string {
 // dashedEnv is ServerEnv as a flag. The variable's name after it keeps its case.
 const dashedEnv = "--server-env."
 
-var dashedRE = regexp.MustCompile(`^--[A-Za-z][A-Za-z0-9_-]*$`)
+var dashedRE = lazyre.New(`^--[A-Za-z][A-Za-z0-9_-]*$`)
 
 // ParseDashed returns the NAME for a word such as --rate or --rate=1000, or "" for any other.
 func ParseDashed(word string) string {

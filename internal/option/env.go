@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"raftrig/internal/text/envfile"
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/makefile"
 )
@@ -19,15 +19,15 @@ import (
 // ignore it. env, deploy and node-rtt refuse to rewrite a file of which anything is ignored.
 var (
 	// sharedName matches the options whose names other applications also use.
-	sharedName = regexp.MustCompile(`^(\w*PORT|AWS_\w*|TF_\w*|SSH_\w*|JAVA\w*|CARGO\w*|[ABN]|MS|TO|` + strings.Join(strings.Fields(`
+	sharedName = lazyre.New(`^(\w*PORT|AWS_\w*|TF_\w*|SSH_\w*|JAVA\w*|CARGO\w*|[ABN]|MS|TO|` + strings.Join(strings.Fields(`
 		BIN CACERT CACHE CERT CLIENT CLIENTS CLUSTER CONFIG CONFIRM COUNT DATA DATA_DIR ARCHIVE_DIR DEPLOY_DIR ENDPOINTS FLAGS FORMAT FROM
 		FRONTEND GOAL HEARTBEAT HOME KEY KEYS LOGIN LOGS MEMORY MODE NAME NODE NODES OUT PATH PREFIX PRIVATE PRODUCT PROFILE REMOTE_DIR ROOT SEED
 		SERVER SHELL SITE SIZE STATE SYNC THREADS THRESHOLD TIMEOUT TRANSPORT TRY TTL VERSION COMMIT WAIT WORKERS`), "|") + `)$`)
 	// ownSetting matches those of them whose value shows that they are meant for raftrig.
-	ownSetting = regexp.MustCompile(`(?i)^(RAFT_PORT=.*|MODE=(open|closed)|PROFILE=(stock|tuned)|TRANSPORT=(local|ssh)|FRONTEND=(native|common)|CLUSTER=[1357]|CLIENTS=[1-8]|` +
+	ownSetting = lazyre.New(`(?i)^(RAFT_PORT=.*|MODE=(open|closed)|PROFILE=(stock|tuned)|TRANSPORT=(local|ssh)|FRONTEND=(native|common)|CLUSTER=[1357]|CLIENTS=[1-8]|` +
 		`ENDPOINTS=.*:(2379|4222)\b.*|KEYS=\d[\d.,_]*[km]?)$`)
 	// ownMark is the comment that declares a file raftrig's.
-	ownMark = regexp.MustCompile(`(?im)^[ \t]*#[ \t]*raftrig\b`)
+	ownMark = lazyre.New(`(?im)^[ \t]*#[ \t]*raftrig\b`)
 )
 
 // envFile is a .env file with the evidence of whose it is.

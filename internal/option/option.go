@@ -2,13 +2,13 @@ package option
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/text/about"
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/secret"
 	"raftrig/record"
 )
@@ -83,7 +83,7 @@ type Var struct{ Name, Value string }
 
 func (v Var) String() string { return v.Name + "=" + v.Value }
 
-var varRE = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.]*=`)
+var varRE = lazyre.New(`^[A-Za-z_][A-Za-z0-9_.]*=`)
 
 // ParseVar splits NAME=value.
 func ParseVar(s string) (Var, bool) {
@@ -122,7 +122,7 @@ var Groups = sync.OnceValue(func() []*Group {
 })
 
 // hostRE matches the inventory keys of further hosts.
-var hostRE = regexp.MustCompile(`^(?:(NODE)[1-7]|(CLIENT)[2-8]?)(_PRIVATE|_ZONE)?$`)
+var hostRE = lazyre.New(`^(?:(NODE)[1-7]|(CLIENT)[2-8]?)(_PRIVATE|_ZONE)?$`)
 
 // Lookup returns the option with that name, or nil.
 func Lookup(name string) *Option {

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/text/about"
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/typed"
 )
@@ -35,7 +35,7 @@ var releases = Type{"version", func(value string) (string, error) {
 }}
 
 // imageTag matches a release with the suffix of a container image, such as kubeadm's 3.5.21-0.
-var imageTag = regexp.MustCompile(`^(?:\S+:)?v?(\d+\.\d+\.\d+)-(?:\d\d?|(?:alpine|debian|scratch|linux|amd64|arm64)[\w.-]*)$`)
+var imageTag = lazyre.New(`^(?:\S+:)?v?(\d+\.\d+\.\d+)-(?:\d\d?|(?:alpine|debian|scratch|linux|amd64|arm64)[\w.-]*)$`)
 
 func errImageTag(tag string) error {
 	return errors.New(imageTag.ReplaceAllString(tag, "that is the tag of a container image: write its release, $1"))

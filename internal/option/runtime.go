@@ -2,7 +2,8 @@ package option
 
 import (
 	"fmt"
-	"regexp"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // runtimeVariables are those of the Go runtime and the C library, with the values that they accept.
@@ -24,7 +25,7 @@ func IsRuntimeVariable(name string) bool {
 
 // matching is the type of the values that match a pattern, or that are a placeholder such as {node}.
 func matching(pattern, expected string) Type {
-	re := regexp.MustCompile(`^(` + pattern + `|\{[a-z][\w.]*\})$`)
+	re := lazyre.New(`^(` + pattern + `|\{[a-z][\w.]*\})$`)
 	return Type{Text.Name, func(value string) (string, error) {
 		if !re.MatchString(value) {
 			return "", fmt.Errorf("expected %s", expected)

@@ -3,18 +3,19 @@ package option
 import (
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // flagsOfRE matches PRODUCT@ with the dash of its first flag.
-var flagsOfRE = regexp.MustCompile(`(?:^\s*|,\s*|\s+)([a-z0-9][a-z0-9_-]*)@\s*(-)`)
+var flagsOfRE = lazyre.New(`(?:^\s*|,\s*|\s+)([a-z0-9][a-z0-9_-]*)@\s*(-)`)
 
 // byProduct splits a value such as "etcd@--log-level info nats@-D". A value that does not
 // begin with a product is for all, and gives nil.
 func (v Var) byProduct() (parts []Var) {
-	value, mark := v.Value, map[string]*regexp.Regexp{SERVER_FLAGS.name: flagsOfRE, SERVER_CONFIG.name: configOfRE}[v.Name]
+	value, mark := v.Value, map[string]*lazyre.Regexp{SERVER_FLAGS.name: flagsOfRE, SERVER_CONFIG.name: configOfRE}[v.Name]
 	if mark == nil {
 		return nil
 	}
@@ -62,7 +63,7 @@ func (s Selection) strayFlags(v Var) (problems []Problem) {
 }
 
 // configOfRE matches PRODUCT@ with the first character of its file.
-var configOfRE = regexp.MustCompile(`(?:^\s*|,\s*|\s+)([a-z0-9][a-z0-9_-]*)@\s*(\S)`)
+var configOfRE = lazyre.New(`(?:^\s*|,\s*|\s+)([a-z0-9][a-z0-9_-]*)@\s*(\S)`)
 
 // For returns a product's part of an option that may have one per product. If SERVER_CONFIG has
 // none, it reports false, and the product keeps the file that its Makefile names.

@@ -2,11 +2,11 @@ package option
 
 import (
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/secret"
 )
@@ -39,7 +39,7 @@ func (v Var) Shown(compared string) string {
 }
 
 // nestedRE matches the start of an option or a flag within a side of ab, or within TRY.
-var nestedRE = regexp.MustCompile(`(?:^|\s)['"]?(?:([A-Z][A-Z0-9_]*(?:\.\w+)?)\+?=|--?[A-Za-z])`)
+var nestedRE = lazyre.New(`(?:^|\s)['"]?(?:([A-Z][A-Z0-9_]*(?:\.\w+)?)\+?=|--?[A-Za-z])`)
 
 // nested returns the options in a side or in TRY, and each flag as SERVER_FLAGS.
 func nested(text string) (vars []Var) {
@@ -93,7 +93,7 @@ func SideLabel(product, side string) string {
 	return listing.JoinFunc(settings, " ", func(v Var) string { return v.Name + "=" + v.Label(product) })
 }
 
-var hostOptionRE = regexp.MustCompile(`^((NODE|CLIENT)\d*(_PRIVATE)?|ENDPOINTS)$`)
+var hostOptionRE = lazyre.New(`^((NODE|CLIENT)\d*(_PRIVATE)?|ENDPOINTS)$`)
 
 // Hosts returns the addresses that some options name.
 func Hosts(vars []Var) (all []string) {

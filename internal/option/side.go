@@ -3,9 +3,9 @@ package option
 import (
 	"errors"
 	"os"
-	"regexp"
 	"strings"
 
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/quoted"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
@@ -39,9 +39,9 @@ var side = Type{Text.Name, func(value string) (string, error) {
 }}
 
 var (
-	sideAsOption = regexp.MustCompile(`^(\w[\w.+-]*)=(.*)$`)
-	flagsRE      = regexp.MustCompile(`^['"]?-`)
-	settingRE    = regexp.MustCompile(`^([A-Z][A-Z0-9_]*(?:\.\w+)?\+?)=`)
+	sideAsOption = lazyre.New(`^(\w[\w.+-]*)=(.*)$`)
+	flagsRE      = lazyre.New(`^['"]?-`)
+	settingRE    = lazyre.New(`^([A-Z][A-Z0-9_]*(?:\.\w+)?\+?)=`)
 )
 
 // parseSide is ParseSide. It is set late, because the table refers to side.

@@ -2,11 +2,11 @@ package ladder
 
 import (
 	"errors"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/typed"
 )
 
@@ -16,12 +16,12 @@ type notation struct{ point, comma bool }
 
 var (
 	// A number in each notation, with optional thousands separators.
-	withPoint = regexp.MustCompile(`^(\d*|[1-9]\d{0,2}(,\d{3})+)(\.\d+)?$`)
-	withComma = regexp.MustCompile(`^(\d*|[1-9]\d{0,2}(\.\d{3})+)(,\d+)?$`)
+	withPoint = lazyre.New(`^(\d*|[1-9]\d{0,2}(,\d{3})+)(\.\d+)?$`)
+	withComma = lazyre.New(`^(\d*|[1-9]\d{0,2}(\.\d{3})+)(,\d+)?$`)
 	// Thousands separators that are never decimal marks.
-	spaced = regexp.MustCompile(`^\d{1,3}([ '’_\x{a0}\x{202f}]\d{3})+([.,]\d+)?$`)
+	spaced = lazyre.New(`^\d{1,3}([ '’_\x{a0}\x{202f}]\d{3})+([.,]\d+)?$`)
 	// A unit after a number.
-	unit = regexp.MustCompile(`[ \x{a0}]?[\pL/]+$`)
+	unit = lazyre.New(`[ \x{a0}]?[\pL/]+$`)
 )
 
 // split separates a cell into its number, without spaces between thousands, and its unit.

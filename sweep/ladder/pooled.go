@@ -3,9 +3,10 @@ package ladder
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // maxSweeps is the most values of a column that are taken for separate sweeps. A column with more
@@ -13,7 +14,7 @@ import (
 const maxSweeps = 16
 
 // ofRepeats matches the names of columns that tell repeats apart, which are meant to be pooled.
-var ofRepeats = regexp.MustCompile(`^(run|rep|repeat|repetition|trial|iteration|iter|attempt|round|pass|sample|seed|day|date|time|timestamp)(_(id|no|nr|number))?$`)
+var ofRepeats = lazyre.New(`^(run|rep|repeat|repetition|trial|iteration|iter|attempt|round|pass|sample|seed|day|date|time|timestamp)(_(id|no|nr|number))?$`)
 
 // rateRange is the lowest and highest rate among some rows.
 type rateRange struct{ low, high int64 }

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
+	"raftrig/internal/text/lazyre"
 	"raftrig/record"
 )
 
@@ -102,7 +102,7 @@ func reader(text []byte, delimiter rune) *csv.Reader {
 	return r
 }
 
-var notInName = regexp.MustCompile(`[^\pL\pN]+`)
+var notInName = lazyre.New(`[^\pL\pN]+`)
 
 // columnNames normalizes the fields of a header: "P50 (µs)" is p50_us.
 func columnNames(fields []string) []string {

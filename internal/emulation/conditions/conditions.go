@@ -5,12 +5,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
 )
@@ -47,9 +47,9 @@ const (
 )
 
 var (
-	decimalComma    = regexp.MustCompile(`(?:^|[\s,])(\d+),(\d+ ?\pL+)`)
-	fractionalLimit = regexp.MustCompile(`(?i)(\d+\.\d+)(?:iops|[kmg]i?b)`)
-	bandwidthParts  = regexp.MustCompile(`(?i)^(.+?)([kmg])(bits?|bps|i?b|bytes?|)(?:/s)?$`)
+	decimalComma    = lazyre.New(`(?:^|[\s,])(\d+),(\d+ ?\pL+)`)
+	fractionalLimit = lazyre.New(`(?i)(\d+\.\d+)(?:iops|[kmg]i?b)`)
+	bandwidthParts  = lazyre.New(`(?i)^(.+?)([kmg])(bits?|bps|i?b|bytes?|)(?:/s)?$`)
 	prefixes        = map[string]float64{"k": 1e3, "M": 1e6, "G": 1e9}
 )
 

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
 )
@@ -31,10 +31,10 @@ const (
 )
 
 var (
-	throughputParts = regexp.MustCompile(`^([\d.]+)([kKmMgG])(B|[iI][bB])[/pP][sS]$`)
-	namedIOPS       = regexp.MustCompile(`(?i)\biops\s*[=:]\s*([^\s,]+)`)
-	itemName        = regexp.MustCompile(`(?i)\b(throughput|latency)\s*[=:]`)
-	detachedUnit    = regexp.MustCompile(`(?i)([\d.][km]?)\s+(iops|[kmg]i?b\S*|[muµ]?s)\b`)
+	throughputParts = lazyre.New(`^([\d.]+)([kKmMgG])(B|[iI][bB])[/pP][sS]$`)
+	namedIOPS       = lazyre.New(`(?i)\biops\s*[=:]\s*([^\s,]+)`)
+	itemName        = lazyre.New(`(?i)\b(throughput|latency)\s*[=:]`)
+	detachedUnit    = lazyre.New(`(?i)([\d.][km]?)\s+(iops|[kmg]i?b\S*|[muµ]?s)\b`)
 )
 
 // diskSpec is a value of DISK.

@@ -3,12 +3,13 @@ package conditions
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"raftrig/internal/text/lazyre"
 )
 
-var zoneName = regexp.MustCompile(`^[a-z]([a-z0-9_.-]{0,30}[a-z0-9])?$`)
+var zoneName = lazyre.New(`^[a-z]([a-z0-9_.-]{0,30}[a-z0-9])?$`)
 
 // reservedNames mean something else in CLIENT_AT or in a fault script.
 var reservedNames = []string{"leader", "follower", "nodes", "client", "zone", "zones", "for", "from", "until"}

@@ -6,16 +6,16 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
+	"raftrig/internal/text/lazyre"
 	"raftrig/record"
 )
 
 // like gives a check by a pattern.
-func like(re *regexp.Regexp, want string) func(string) error {
+func like(re *lazyre.Regexp, want string) func(string) error {
 	return func(s string) error {
 		if !re.MatchString(s) {
 			return errors.New("expected " + want)
@@ -25,11 +25,11 @@ func like(re *regexp.Regexp, want string) func(string) error {
 }
 
 var (
-	checkTransport = like(regexp.MustCompile(`(?i)^(local|ssh)$`), "local or ssh")
-	checkWord      = like(regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_.-]*$`), "letters, digits, '_', '.' and '-' only")
-	checkPath      = like(regexp.MustCompile(`^(~?/)?[A-Za-z0-9_][A-Za-z0-9_.-]*(/[A-Za-z0-9_][A-Za-z0-9_.-]*)*$`),
+	checkTransport = like(lazyre.New(`(?i)^(local|ssh)$`), "local or ssh")
+	checkWord      = like(lazyre.New(`^[A-Za-z0-9_][A-Za-z0-9_.-]*$`), "letters, digits, '_', '.' and '-' only")
+	checkPath      = like(lazyre.New(`^(~?/)?[A-Za-z0-9_][A-Za-z0-9_.-]*(/[A-Za-z0-9_][A-Za-z0-9_.-]*)*$`),
 		"a path of letters, digits, '_', '.' and '-', without '..'")
-	CheckNetns = like(regexp.MustCompile(`^[a-z][a-z0-9]{0,31}$`), "up to 32 of a-z and 0-9, a letter first")
+	CheckNetns = like(lazyre.New(`^[a-z][a-z0-9]{0,31}$`), "up to 32 of a-z and 0-9, a letter first")
 )
 
 func checkTime(s string) error {
@@ -85,6 +85,6 @@ func checkNode(s string) error {
 }
 
 var (
-	labelRE    = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$`)
-	allDigitRE = regexp.MustCompile(`^[0-9]+$`)
+	labelRE    = lazyre.New(`^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$`)
+	allDigitRE = lazyre.New(`^[0-9]+$`)
 )

@@ -7,13 +7,13 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"raftrig/internal/host/files"
 	"raftrig/internal/host/output"
 	"raftrig/internal/host/started"
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/typed"
 )
 
@@ -50,9 +50,9 @@ func (x Expander) Config() (string, error) {
 
 var (
 	// literalRE matches what only resembles a placeholder: \{name, ${name} and {{name}}.
-	literalRE = regexp.MustCompile(`^(?:\\\{[A-Za-z]|\$\{\w+|\{\{\w+\}\})`)
+	literalRE = lazyre.New(`^(?:\\\{[A-Za-z]|\$\{\w+|\{\{\w+\}\})`)
 	// nameRE matches {name} and the start of {name:TEXT}. YAML has a space after its colon.
-	nameRE = regexp.MustCompile(`^\{([A-Za-z][\w-]*)(?:\}|:(\S))`)
+	nameRE = lazyre.New(`^\{([A-Za-z][\w-]*)(?:\}|:(\S))`)
 )
 
 // placeholderInFile is placeholder for a text in which most braces belong to the file's own syntax.
@@ -100,7 +100,7 @@ func (f *filler) placeholderInFile(text string) (string, int) {
 }
 
 // portRE matches {name:8500}, {name:{PORT}} and the mistake {name:PORT}.
-var portRE = regexp.MustCompile(`^\{\w+:(\d+|\{\w+\}|[A-Z_]*PORT)\}$`)
+var portRE = lazyre.New(`^\{\w+:(\d+|\{\w+\}|[A-Z_]*PORT)\}$`)
 
 func setupFile(dir string) string { return filepath.Join(dir, "setup") }
 

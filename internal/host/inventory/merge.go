@@ -4,10 +4,10 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"regexp"
 	"strings"
 
 	"raftrig/internal/text/envfile"
+	"raftrig/internal/text/lazyre"
 )
 
 // The first line of a generated file tells which command wrote it. The user's own
@@ -21,9 +21,9 @@ const (
 
 var (
 	// hostKeyRE matches the keys that are true of one fleet only.
-	hostKeyRE = regexp.MustCompile(`^(TRANSPORT|TOPOLOGY|NODE_RTT|FLEET_ARCH|(NODE[0-9]+|CLIENT[0-9]*)(_PRIVATE|_ZONE)?)$`)
+	hostKeyRE = lazyre.New(`^(TRANSPORT|TOPOLOGY|NODE_RTT|FLEET_ARCH|(NODE[0-9]+|CLIENT[0-9]*)(_PRIVATE|_ZONE)?)$`)
 	// generatedKeyRE matches the other keys that commands write.
-	generatedKeyRE = regexp.MustCompile(`^(SSH_USER|SSH_KEY|SSH_OPTS|REMOTE_DIR|NETNS|RTT|DELAY)$`)
+	generatedKeyRE = lazyre.New(`^(SSH_USER|SSH_KEY|SSH_OPTS|REMOTE_DIR|NETNS|RTT|DELAY)$`)
 )
 
 // ownLines returns what the user wrote in an inventory file, without the hosts.

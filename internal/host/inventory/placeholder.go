@@ -2,20 +2,20 @@ package inventory
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/listing"
 )
 
 var (
 	// valueRE matches {NAME} or {NAME:PORT}.
-	valueRE = regexp.MustCompile(`^\{([a-z]+)(?::([0-9]+))?\}`)
+	valueRE = lazyre.New(`^\{([a-z]+)(?::([0-9]+))?\}`)
 	// listNames are the placeholders with a TEXT, whose start listRE matches.
 	listNames = []string{"each", "members", "first", "rest", "repeat"}
-	listRE    = regexp.MustCompile(`^\{(` + strings.Join(listNames, "|") + `):`)
+	listRE    = lazyre.New(`^\{(` + strings.Join(listNames, "|") + `):`)
 )
 
 // filler replaces placeholders, and keeps its first error.

@@ -3,12 +3,12 @@ package repeat
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/option"
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/text/shell"
 	"raftrig/loadgen"
@@ -16,10 +16,10 @@ import (
 )
 
 var (
-	productRE = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]*$`)
-	folderRE  = regexp.MustCompile(`^(\.$|\.?/)`)
+	productRE = lazyre.New(`^[a-z0-9][a-z0-9_-]*$`)
+	folderRE  = lazyre.New(`^(\.$|\.?/)`)
 	// hiddenRE matches what record.Public leaves in place of a name, an address, a path or a secret.
-	hiddenRE = regexp.MustCompile(`\b(a (path|folder|node|client)|an address|the client's host)\b|` + secret.Mask)
+	hiddenRE = lazyre.New(`\b(a (path|folder|node|client)|an address|the client's host)\b|` + secret.Mask)
 )
 
 // Command returns the shell command that repeats a run, and what it needs that the

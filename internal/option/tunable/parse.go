@@ -2,11 +2,11 @@ package tunable
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"raftrig/internal/option"
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/quoted"
 )
 
@@ -14,10 +14,10 @@ import (
 const maxSettings, maxValues = 12, 12
 
 var (
-	nameRE       = regexp.MustCompile(`^[A-Za-z_][\w.]*\+?$`)
-	assignmentRE = regexp.MustCompile(`^[A-Z][A-Z0-9_]*(\.\w+)?\+?=`)
-	flagRE       = regexp.MustCompile(`^--?[A-Za-z]`)
-	thousandsRE  = regexp.MustCompile(`^0\d\d$`)
+	nameRE       = lazyre.New(`^[A-Za-z_][\w.]*\+?$`)
+	assignmentRE = lazyre.New(`^[A-Z][A-Z0-9_]*(\.\w+)?\+?=`)
+	flagRE       = lazyre.New(`^--?[A-Za-z]`)
+	thousandsRE  = lazyre.New(`^0\d\d$`)
 )
 
 // Parse reads a value of TRY. It checks the form, and the values of options.

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // Query is what the user asks for.
@@ -82,7 +84,7 @@ func ParseURL(text string) (string, error) {
 }
 
 // A shell removes the quotes of MATCH=job="etcd", so a value may lack them.
-var matcherRE = regexp.MustCompile(`^\s*([a-zA-Z_]\w*)\s*(=~|!~|!=|=)\s*(?:("(?:[^"\\]|\\.)*")|'([^']*)'|([^\s"',{}=~]+))\s*(?:,|$)`)
+var matcherRE = lazyre.New(`^\s*([a-zA-Z_]\w*)\s*(=~|!~|!=|=)\s*(?:("(?:[^"\\]|\\.)*")|'([^']*)'|([^\s"',{}=~]+))\s*(?:,|$)`)
 
 // ParseMatch returns label matchers as PromQL has them between braces.
 func ParseMatch(text string) (string, error) {

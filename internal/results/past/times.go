@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
+	"raftrig/internal/text/lazyre"
 	"raftrig/internal/text/typed"
 )
 
@@ -21,14 +21,14 @@ var (
 	errNoTime = errors.New("expected a time, such as 2h, 7d, 03:00, yesterday or 2026-05-17T03:00:00Z")
 
 	// calendarRE matches a day, a time of day with an optional zone, or both.
-	calendarRE = regexp.MustCompile(`^(\d{4}-\d\d-\d\d|TODAY|YESTERDAY)?(?:(?:^|[T ])(\d\d?:\d\d)(:\d\d(?:\.\d+)?)? ?(Z|[A-Z]{3,5}|[+-]\d\d(?::?\d\d)?)?)?$`)
-	unixRE     = regexp.MustCompile(`^1\d{9}(\d{3})?$`)
+	calendarRE = lazyre.New(`^(\d{4}-\d\d-\d\d|TODAY|YESTERDAY)?(?:(?:^|[T ])(\d\d?:\d\d)(:\d\d(?:\.\d+)?)? ?(Z|[A-Z]{3,5}|[+-]\d\d(?::?\d\d)?)?)?$`)
+	unixRE     = lazyre.New(`^1\d{9}(\d{3})?$`)
 	// compactRE matches the numbers that resemble a time of day or a date, such as 0300 and 20260517.
 	// Others, such as 1800, are seconds, as in every duration.
-	compactRE  = regexp.MustCompile(`^(0\d+|20\d{6,})$`)
-	monthsRE   = regexp.MustCompile(`^[\d.]+ ?M$`)
-	relativeRE = regexp.MustCompile(`(?i)^now ?- ?| ago$`)
-	weeksRE    = regexp.MustCompile(`(?i)^(\d{1,3}(?:\.\d+)?) ?w(?:eeks?)? ?(\d.*\pL)?$`)
+	compactRE  = lazyre.New(`^(0\d+|20\d{6,})$`)
+	monthsRE   = lazyre.New(`^[\d.]+ ?M$`)
+	relativeRE = lazyre.New(`(?i)^now ?- ?| ago$`)
+	weeksRE    = lazyre.New(`(?i)^(\d{1,3}(?:\.\d+)?) ?w(?:eeks?)? ?(\d.*\pL)?$`)
 )
 
 // Period returns the range that SINCE and UNTIL select. It ends no later than now, whose zone

@@ -7,9 +7,10 @@ package crash
 
 import (
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
+
+	"raftrig/internal/text/lazyre"
 )
 
 const ratisExit = "Terminating with exit status"
@@ -34,7 +35,7 @@ var (
 	// or the error that Rust's main returns. Such a line is harmless unless it is the last.
 	farewellRE = anyOf(`^[\w-]+-server: `, `^Error: `)
 	// launcherRE matches the errors of Java's launcher, which look like Rust's but precede the server.
-	launcherRE = regexp.MustCompile(`^Error: (Unable to |Could not (find|create|open) |Invalid or corrupt |LinkageError |A JNI error |A fatal exception )`)
+	launcherRE = lazyre.New(`^Error: (Unable to |Could not (find|create|open) |Invalid or corrupt |LinkageError |A JNI error |A fatal exception )`)
 	// refusalRE matches the line with which a program rejects its command line.
 	refusalRE = anyOf(
 		`^flag (provided but not defined|needs an argument)`, `^invalid (boolean )?value .* for `, // Go
@@ -43,11 +44,11 @@ var (
 	)
 	// continuedRE matches a line whose message is on the next one.
 	continuedRE = anyOf(`:$`, `^Error occurred during init`, `^Error: LinkageError`, `^terminate called after`)
-	usageRE     = regexp.MustCompile(`^[Uu]sage(:| of )`)
-	frameRE     = regexp.MustCompile(`^\s+(at |\.\.\. \d+ |Suppressed: )`)
+	usageRE     = lazyre.New(`^[Uu]sage(:| of )`)
+	frameRE     = lazyre.New(`^\s+(at |\.\.\. \d+ |Suppressed: )`)
 )
 
-func anyOf(patterns ...string) *regexp.Regexp { return regexp.MustCompile(strings.Join(patterns, "|")) }
+func anyOf(patterns ...string) *lazyre.Regexp { return lazyre.New(strings.Join(patterns, "|")) }
 
 // IsPanic reports whether a runtime ends the process with this line.
 func IsPanic(line string) bool { return runtimeRE.MatchString(line) }
@@ -85,9 +86,9 @@ func StartFailure(log []string) string {
 }
 
 // first returns the index of the first line that matches one of the patterns, or -1.
-func first(lines []string, patterns ...*regexp.Regexp) int {
+func first(lines []string, patterns ...*lazyre.Regexp) int {
 	return slices.IndexFunc(lines, func(line string) bool {
-		return slices.ContainsFunc(patterns, func(p *regexp.Regexp) bool { return p.MatchString(line) })
+		return slices.ContainsFunc(patterns, func(p *lazyre.Regexp) bool { return p.MatchString(line) })
 	})
 }
 

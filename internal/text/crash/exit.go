@@ -2,10 +2,11 @@ package crash
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // A process that went on to log more entries than this has survived a message.
@@ -18,14 +19,14 @@ const (
 
 var (
 	// stampRE matches the time with which a logger begins an entry. A stack trace has none.
-	stampRE = regexp.MustCompile(`^.{0,50}(\d\d:\d\d:\d\d|"ts":)`)
+	stampRE = lazyre.New(`^.{0,50}(\d\d:\d\d:\d\d|"ts":)`)
 	// infoRE and warningRE match entries by their level. Those may quote settings and the errors of peers.
 	infoRE    = anyOf(`^.{0,120}\b(INFO?|DEBUG|DBG)[\] ]`, `"level":"(info|debug)"`, `^I\d{4} `, ` [IND] \| `, `^[\w-]+-server: node \d+ of \d+ ready on `)
 	warningRE = anyOf(`^.{0,120}\b(WARN|WARNING|WRN)[\] ]`, `"level":"warn"`, `^W\d{4} `, ` W \| `)
 	// shortageRE matches a shortage of the host, or a watchdog that ends a process after a long pause.
-	shortageRE = regexp.MustCompile(`(?i)no space left|MiB left|out ?of ?memory|cannot allocate memory|too many open files|` +
+	shortageRE = lazyre.New(`(?i)no space left|MiB left|out ?of ?memory|cannot allocate memory|too many open files|` +
 		`failed to create new OS thread|service interval exceeded|DriverTimeoutException|close-threshold`)
-	portRE = regexp.MustCompile(`(?i)address already in use`)
+	portRE = lazyre.New(`(?i)address already in use`)
 )
 
 // Evidence returns the line that shows that a server ended by itself, as it was logged. The log is
@@ -109,7 +110,7 @@ func Tail(log []string, n int) []string {
 	return tail
 }
 
-var messageRE = regexp.MustCompile(`"msg":"((?:\\.|[^"\\])*)`)
+var messageRE = lazyre.New(`"msg":"((?:\\.|[^"\\])*)`)
 
 // Signature reduces a line of Evidence to its first words, joined by dashes. It omits numbers,
 // times, addresses and paths, so that the same crash has the same signature in every run.

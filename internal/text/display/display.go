@@ -4,7 +4,6 @@ package display
 import (
 	"io"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -13,6 +12,8 @@ import (
 	"github.com/mitchellh/go-wordwrap"
 	"golang.org/x/text/runes"
 	"golang.org/x/text/transform"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // Writer replaces the characters that could control a terminal.
@@ -58,7 +59,7 @@ func Shorten(text string, width int) string {
 const noBreak = "\u00a0"
 
 // figureRE matches the spaces within a figure: after its percentile, and before its unit.
-var figureRE = regexp.MustCompile(`\bp[\d.]+ | (?:%|(?:s|ms|us|req/s|MiB)\b)`)
+var figureRE = lazyre.New(`\bp[\d.]+ | (?:%|(?:s|ms|us|req/s|MiB)\b)`)
 
 // Wrap breaks a line at spaces, and indents the further lines by hang. A word that is longer than
 // the width stays whole, so that a path can be copied.

@@ -6,22 +6,23 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"raftrig/internal/text/lazyre"
 )
 
 const ipv6 = `\[[[:xdigit:]]*:[[:xdigit:]]*:[[:xdigit:]:.]*(?:%[\w.-]+)?\]`
 
 var (
 	// word keeps brackets only around an IPv6 address.
-	word = regexp.MustCompile(`(?:` + ipv6 + `|[^\s\pZ\x{feff},;"'“”‘’\\\[\]])+`)
+	word = lazyre.New(`(?:` + ipv6 + `|[^\s\pZ\x{feff},;"'“”‘’\\\[\]])+`)
 	// listName is a flag, variable or key that introduces addresses, such as --etcd-servers=.
-	listName = regexp.MustCompile(`(?i)^(?:-[\w-]*(?:endpoint|server|url|cluster)s?(?:=|$)|\w*(?:endpoint|server|url)s?(?:=|:$))`)
+	listName = lazyre.New(`(?i)^(?:-[\w-]*(?:endpoint|server|url|cluster)s?(?:=|$)|\w*(?:endpoint|server|url)s?(?:=|:$))`)
 	// memberName precedes a URL, as in etcd's --initial-cluster.
-	memberName = regexp.MustCompile(`^\w[\w.-]*=(\w+://)`)
-	address    = regexp.MustCompile(`^(?:(\w+)://)?(\w[\w.-]*|` + ipv6 + `|)(?::(\d+))?/?$`)
+	memberName = lazyre.New(`^\w[\w.-]*=(\w+://)`)
+	address    = lazyre.New(`^(?:(\w+)://)?(\w[\w.-]*|` + ipv6 + `|)(?::(\d+))?/?$`)
 )
 
 // Split returns the entries of a list, without quotes, brackets, bullets and names.

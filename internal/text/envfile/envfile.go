@@ -22,12 +22,12 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"raftrig/internal/text/display"
+	"raftrig/internal/text/lazyre"
 )
 
 // MaxBytes is the size limit of a file.
@@ -104,7 +104,7 @@ func Scan(name, text string) (entries []Entry, problems []Problem) {
 	return entries, problems
 }
 
-var assignmentRE = regexp.MustCompile(`(?s)^(?:export[\s\pZ]+)?((?:SERVER_ENV\.)?[A-Za-z_][A-Za-z0-9_]*)[\s\pZ]*(=|::?=|\?=|\+=)(.*)$`)
+var assignmentRE = lazyre.New(`(?s)^(?:export[\s\pZ]+)?((?:SERVER_ENV\.)?[A-Za-z_][A-Za-z0-9_]*)[\s\pZ]*(=|::?=|\?=|\+=)(.*)$`)
 
 // parseLine returns an empty key for a blank line or a comment.
 func parseLine(line string) (key, op, value string, err error) {

@@ -4,10 +4,11 @@ package logline
 
 import (
 	"cmp"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // Line is one line of a log.
@@ -53,7 +54,7 @@ type Parser struct {
 // maxLayers bounds the prefixes and wrappers of a line.
 const maxLayers = 5
 
-var colorRE = regexp.MustCompile("\x1b\\[[0-9;]*[A-Za-z]")
+var colorRE = lazyre.New("\x1b\\[[0-9;]*[A-Za-z]")
 
 // cleaned removes colors, the line ending, and the zeros that a power failure leaves in a file.
 // A log that was copied from a web page may have no-break spaces.

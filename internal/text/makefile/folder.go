@@ -3,15 +3,16 @@ package makefile
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"raftrig/internal/text/lazyre"
 )
 
 var (
-	includeRE  = regexp.MustCompile(`(?m)(?:^|\r)[ \t]*-?include[ \t]+([^\r\n]*)`)
-	variableRE = regexp.MustCompile(`\b[A-Z][A-Z0-9_]*\b`)
-	targetRE   = regexp.MustCompile(`(?m)^([a-z-]+):.*## (.*)$`)
+	includeRE  = lazyre.New(`(?m)(?:^|\r)[ \t]*-?include[ \t]+([^\r\n]*)`)
+	variableRE = lazyre.New(`\b[A-Z][A-Z0-9_]*\b`)
+	targetRE   = lazyre.New(`(?m)^([a-z-]+):.*## (.*)$`)
 )
 
 // Read parses a file. A missing one is empty, because make reports it.

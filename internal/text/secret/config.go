@@ -2,24 +2,25 @@ package secret
 
 import (
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"raftrig/internal/text/lazyre"
 )
 
 var (
 	// keyRE matches a name and what separates it from its value in YAML, JSON, HCL, TOML, XML and the like.
-	keyRE = regexp.MustCompile(`([A-Za-z_][\w.-]*)["']?(\s*[:=>]\s*|\s+)`)
+	keyRE = lazyre.New(`([A-Za-z_][\w.-]*)["']?(\s*[:=>]\s*|\s+)`)
 	// blockRE matches the start of a value that has parts, or continues on further lines.
-	blockRE = regexp.MustCompile(`^([{\[]|([|>][-+\d]*|<<-?\w+|"""|''')?\s*(#\s.*)?$)`)
+	blockRE = lazyre.New(`^([{\[]|([|>][-+\d]*|<<-?\w+|"""|''')?\s*(#\s.*)?$)`)
 	// itemRE matches a value in a block, with its name if it has one.
-	itemRE      = regexp.MustCompile(`(?:["']?([\w.-]+)["']?(?:\s*:\s+|\s+=\s*|[:=]))?("(?:[^"\\]|\\.)*"|'[^']*'|[^\s,=\]}][^\s,\]}]*)`)
-	quotedRE    = regexp.MustCompile(`^("(?:[^"\\]|\\.)*"|'(?:[^']|'')*')`)
-	remarkRE    = regexp.MustCompile(`\s+(#|//).*`)
-	referenceRE = regexp.MustCompile(`^\$\{?([A-Z_][A-Z0-9_]*)\}?$`)
+	itemRE      = lazyre.New(`(?:["']?([\w.-]+)["']?(?:\s*:\s+|\s+=\s*|[:=]))?("(?:[^"\\]|\\.)*"|'[^']*'|[^\s,=\]}][^\s,\]}]*)`)
+	quotedRE    = lazyre.New(`^("(?:[^"\\]|\\.)*"|'(?:[^']|'')*')`)
+	remarkRE    = lazyre.New(`\s+(#|//).*`)
+	referenceRE = lazyre.New(`^\$\{?([A-Z_][A-Z0-9_]*)\}?$`)
 	// generatedRE matches a UUID, and a long text in hexadecimal or base64.
-	generatedRE = regexp.MustCompile(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|[A-Za-z0-9+/]{22,}={0,2}`)
+	generatedRE = lazyre.New(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|[A-Za-z0-9+/]{22,}={0,2}`)
 )
 
 // OfConfig returns the secrets in a configuration file, an environment or a request of any syntax:

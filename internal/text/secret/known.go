@@ -3,11 +3,12 @@ package secret
 import (
 	"encoding/base64"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // Env passes what this process has learned to raftrig's other programs. Servers do not get it.
@@ -84,7 +85,7 @@ func Known() Filter { return current().distinctive }
 func Quoted(text string) string { return InQuotes().Hide(text) }
 
 // protobufRE matches a secret in a request that a server logs in protobuf's text format.
-var protobufRE = regexp.MustCompile(`(?i)((?:token|password|secret):)(\\?"[^"]*"?|[^\s>"]+)`)
+var protobufRE = lazyre.New(`(?i)((?:token|password|secret):)(\\?"[^"]*"?|[^\s>"]+)`)
 
 // LogLine is Quoted for a line of a log, which may also show other clients' requests.
 func LogLine(text string) string {

@@ -1,24 +1,25 @@
 package secret
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"raftrig/internal/text/lazyre"
 )
 
 var (
 	// settingNameRE matches a flag, such as -XX:+UseG1GC or -Xmx2g, or a name before its value.
-	settingNameRE = regexp.MustCompile(`^(--?[A-Za-z][A-Za-z.:+_-]*(\d{1,4}[A-Za-z]{0,2})?|[A-Za-z][\w.-]*=)$`)
+	settingNameRE = lazyre.New(`^(--?[A-Za-z][A-Za-z.:+_-]*(\d{1,4}[A-Za-z]{0,2})?|[A-Za-z][\w.-]*=)$`)
 	// wordRE matches a value in a command, a request or a configuration, or a part between its punctuation.
-	wordRE = regexp.MustCompile(`[^\s\pC"'=,;:&?@/\\|{}\[\]()<>]+`)
+	wordRE = lazyre.New(`[^\s\pC"'=,;:&?@/\\|{}\[\]()<>]+`)
 	// namedRE matches what follows a name that has a value.
-	namedRE = regexp.MustCompile(`^["']:|^["']?\s*(=\s*[^=\s"']|=\s*["'][^\s,]|:(\s|$|["{\[])|\{)`)
+	namedRE = lazyre.New(`^["']:|^["']?\s*(=\s*[^=\s"']|=\s*["'][^\s,]|:(\s|$|["{\[])|\{)`)
 	// alphabeticRE matches the words of which sentences and paths are made.
-	alphabeticRE = regexp.MustCompile(`^([A-Za-z][a-z]*([_-][a-z]+)?|[A-Z]+)$`)
+	alphabeticRE = lazyre.New(`^([A-Za-z][a-z]*([_-][a-z]+)?|[A-Z]+)$`)
 	// placeholderRE matches one such as {id} or {addr:80}.
-	placeholderRE = regexp.MustCompile(`\{\w+(:\w+)?\}`)
-	addressRE     = regexp.MustCompile(`^\d{1,3}(\.\d{1,3}){3}(:\d+)?$`)
-	commentRE     = regexp.MustCompile(`(?m)(^|[ \t])(#|//).*`)
+	placeholderRE = lazyre.New(`\{\w+(:\w+)?\}`)
+	addressRE     = lazyre.New(`^\d{1,3}(\.\d{1,3}){3}(:\d+)?$`)
+	commentRE     = lazyre.New(`(?m)(^|[ \t])(#|//).*`)
 
 	plainWords = strings.Fields("on off yes no trace debug info warn warning error " +
 		"run start serve server agent client node cluster data log http https tcp localhost " +

@@ -7,9 +7,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // Key makes the hashes by which plans and records recognize a secret. Anyone could test guesses against
@@ -50,7 +51,7 @@ var (
 	// hashedSettings were plain hashes in older records. Setting turns those into what a start records
 	// now, so that they still compare equal, and are not published.
 	hashedSettings = []string{"command-hash", "config-hash", "config-options-hash"}
-	plainHashRE    = regexp.MustCompile(`^[0-9a-f]{16}$`)
+	plainHashRE    = lazyre.New(`^[0-9a-f]{16}$`)
 )
 
 // Digest tells texts apart, but nobody without the user's key can test guesses against it.
@@ -85,7 +86,7 @@ func (k Key) hash(text string) string {
 }
 
 // sealRE matches the hashes of a key and of an option.
-var sealRE = regexp.MustCompile(` hmac:([0-9a-f]{16}):[0-9a-f]{16}$`)
+var sealRE = lazyre.New(` hmac:([0-9a-f]{16}):[0-9a-f]{16}$`)
 
 // Seal returns NAME=value as Shown does, followed by a hash of all of it.
 func (k Key) Seal(option string) string {

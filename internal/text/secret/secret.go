@@ -10,37 +10,38 @@ package secret
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // Mask stands in place of a secret.
 const Mask = "REDACTED"
 
 var (
-	camelRE = regexp.MustCompile(`([a-z0-9])([A-Z])`)
+	camelRE = lazyre.New(`([a-z0-9])([A-Z])`)
 	// These two match names in lower case, with dashes between their words.
-	secretNameRE = regexp.MustCompile(`passw|passphrase|passcode|secret|credential|authorization|` +
+	secretNameRE = lazyre.New(`passw|passphrase|passcode|secret|credential|authorization|` +
 		`(pass|pwd?|tokens?|auth|\bcreds?|\blogin|bearer|jwt|dsn)\d*\b|(key(-?id)?|user(name)?|\bencrypt)\d*$`)
 	// etcd's cluster token only tells clusters apart.
-	harmlessNameRE = regexp.MustCompile(`\b(ttl|timeout|interval|ms|size|count|rate|file|dir|path|mode|type|initial-cluster-token)$`)
+	harmlessNameRE = lazyre.New(`\b(ttl|timeout|interval|ms|size|count|rate|file|dir|path|mode|type|initial-cluster-token)$`)
 	wordBreaks     = strings.NewReplacer("_", "-", ".", "-", "bypass", "")
 
 	// nameRE matches name=, "name": and a -flag that another word follows, also in a JSON list.
-	nameRE  = regexp.MustCompile(`([\w.-]+)(=|\\?": ?|", ?|[ \t]+)`)
-	valueRE = regexp.MustCompile(`^(?:"((?:[^"\\]|\\.)*)"(?:$|[\s,;:\]})])|'([^']*)'(?:$|\s)|((?:Bearer |Basic )?\S+?)["']?[,;:]?(?:$|\s))`)
+	nameRE  = lazyre.New(`([\w.-]+)(=|\\?": ?|", ?|[ \t]+)`)
+	valueRE = lazyre.New(`^(?:"((?:[^"\\]|\\.)*)"(?:$|[\s,;:\]})])|'([^']*)'(?:$|\s)|((?:Bearer |Basic )?\S+?)["']?[,;:]?(?:$|\s))`)
 	// assignedRE matches a line of a configuration file or a header, up to its value. It takes fewer
 	// names than nameRE, because a colon also follows ordinary words in messages.
-	assignedRE = regexp.MustCompile(`(?i)(?:^\s*|[{"'=]\s*|[,;:\]]\s+)([\w.-]*(?:password|passwd|passphrase|secret|token|authorization))(?::| +=) +`)
+	assignedRE = lazyre.New(`(?i)(?:^\s*|[{"'=]\s*|[,;:\]]\s+)([\w.-]*(?:password|passwd|passphrase|secret|token|authorization))(?::| +=) +`)
 	// harmlessRE matches name=value for settings that only resemble a secret, and distinguish runs.
 	// It also matches the start of the message after an error code of AWS, such as ExpiredToken.
-	harmlessRE = regexp.MustCompile(`\bauth-token=(simple|jwt(,[\w-]+=\S*)?)$|tokens=\d{1,7}$|token=The$`)
+	harmlessRE = lazyre.New(`\bauth-token=(simple|jwt(,[\w-]+=\S*)?)$|tokens=\d{1,7}$|token=The$`)
 	// loginRE matches scheme://login@ and name:password@host.
-	loginRE = regexp.MustCompile(`://([^\s"@]+(?:@[^\s"@,]*)*)@|(?:^|[\s=,"'])([\w.-]+:/?[^\s"/][^\s"]*)@[\w\[(]`)
+	loginRE = lazyre.New(`://([^\s"@]+(?:@[^\s"@,]*)*)@|(?:^|[\s=,"'])([\w.-]+:/?[^\s"/][^\s"]*)@[\w\[(]`)
 
-	flagRE     = regexp.MustCompile(`(^|[\s=@])--?[A-Za-z]`)
-	possibleRE = regexp.MustCompile(`(?i)pass|pwd?\b|secret|token|auth|cred|login|user\b|bearer|jwt|dsn|key(\b|_?id)|:\S*@`)
+	flagRE     = lazyre.New(`(^|[\s=@])--?[A-Za-z]`)
+	possibleRE = lazyre.New(`(?i)pass|pwd?\b|secret|token|auth|cred|login|user\b|bearer|jwt|dsn|key(\b|_?id)|:\S*@`)
 )
 
 // ownNames are raftrig's options and client settings for files and ssh. In a log, key is a key of the store.

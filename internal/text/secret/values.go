@@ -3,23 +3,24 @@ package secret
 import (
 	"encoding/base64"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // maxKnown is the length of the parts in which a longer value is matched.
 const maxKnown = 4096
 
 var (
-	wordsRE = regexp.MustCompile(`^[A-Za-z][a-z]{0,13}([-_/ ][a-z]{1,14})?$`)
+	wordsRE = lazyre.New(`^[A-Za-z][a-z]{0,13}([-_/ ][a-z]{1,14})?$`)
 	// numberRE also matches durations, sizes, versions, dates and IPv4 addresses.
-	numberRE = regexp.MustCompile(`^v?\d{1,5}((\.\d{1,3}){0,3}(:\d{1,5})?|([-:]\d\d?){1,2})(|[mun]?s|[mh]|[kKMG]i?B?)$`)
-	pathRE   = regexp.MustCompile(`^[.~]*/([a-z0-9_./-]+|[\w./-]+\.[a-z]+)$`)
+	numberRE = lazyre.New(`^v?\d{1,5}((\.\d{1,3}){0,3}(:\d{1,5})?|([-:]\d\d?){1,2})(|[mun]?s|[mh]|[kKMG]i?B?)$`)
+	pathRE   = lazyre.New(`^[.~]*/([a-z0-9_./-]+|[\w./-]+\.[a-z]+)$`)
 	// publicHeaderRE matches the headers that describe a request instead of its sender.
-	publicHeaderRE = regexp.MustCompile(`^(accept(-.*)?|content-.*|user-agent|connection|keep-alive|cache-control|pragma|prefer)$`)
+	publicHeaderRE = lazyre.New(`^(accept(-.*)?|content-.*|user-agent|connection|keep-alive|cache-control|pragma|prefer)$`)
 
 	settingWords = strings.Fields("true false none null auto default leader follower local stale weak strong consistent " +
 		"linearizable serializable quorum lease memory written synced json raft raftrig")
@@ -36,7 +37,7 @@ func isOrdinary(value string) bool {
 }
 
 // noSecretRE matches a count or a bracket, which every text has.
-var noSecretRE = regexp.MustCompile(`^(\d{0,2}|\W{1,3})$`)
+var noSecretRE = lazyre.New(`^(\d{0,2}|\W{1,3})$`)
 
 // usable returns the lines of values, because logs are filtered by line.
 func usable(values []string) (lines []string) {

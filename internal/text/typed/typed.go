@@ -15,6 +15,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // MaxRate is the highest rate that Rate accepts, in requests per second.
@@ -196,17 +198,17 @@ func Ambiguous(s string) string {
 }
 
 var (
-	decimal      = regexp.MustCompile(`^([+-]?(?:\d+(?:_\d+)*\.?\d*|\.\d+)(?:e[+-]?\d{1,3})?) ?([a-z]*)$`)
-	perSecond    = regexp.MustCompile(` ?(req)?/s$| ?[rq]ps$`)
-	durationUnit = regexp.MustCompile(` ?[a-zµμ]+ ?`)
-	valueStart   = regexp.MustCompile(`^\.?\d`)
-	valueEnd     = regexp.MustCompile(`[\d\pL%]$`)
-	comma        = regexp.MustCompile(`\d,\d`)
-	leadingDays  = regexp.MustCompile(`^([\d.]+) ?d(?:ays?)? ?(\d.*\pL)?$`)
-	pointGroup   = regexp.MustCompile(`^[1-9]\d{0,2}\.\d{3}$`)
-	spaceGroup   = regexp.MustCompile(`\b\d{1,3}( \d{3})+(\b|\pL)`)
-	octal        = regexp.MustCompile(`^0+[1-7][0-7]+$`)
-	siBytes      = regexp.MustCompile(`^[\d._]+ ?[kmg]b$`)
+	decimal      = lazyre.New(`^([+-]?(?:\d+(?:_\d+)*\.?\d*|\.\d+)(?:e[+-]?\d{1,3})?) ?([a-z]*)$`)
+	perSecond    = lazyre.New(` ?(req)?/s$| ?[rq]ps$`)
+	durationUnit = lazyre.New(` ?[a-zµμ]+ ?`)
+	valueStart   = lazyre.New(`^\.?\d`)
+	valueEnd     = lazyre.New(`[\d\pL%]$`)
+	comma        = lazyre.New(`\d,\d`)
+	leadingDays  = lazyre.New(`^([\d.]+) ?d(?:ays?)? ?(\d.*\pL)?$`)
+	pointGroup   = lazyre.New(`^[1-9]\d{0,2}\.\d{3}$`)
+	spaceGroup   = lazyre.New(`\b\d{1,3}( \d{3})+(\b|\pL)`)
+	octal        = lazyre.New(`^0+[1-7][0-7]+$`)
+	siBytes      = lazyre.New(`^[\d._]+ ?[kmg]b$`)
 
 	abbreviations = map[string]string{"k8s": "kubernetes"}
 

@@ -7,9 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"regexp"
 
 	"sigs.k8s.io/yaml"
+
+	"raftrig/internal/text/lazyre"
 )
 
 // scalar is a value as text. As in a field of the server's, null changes nothing.
@@ -23,7 +24,7 @@ func (s *scalar) UnmarshalJSON(text []byte) error {
 }
 
 // syntaxRE matches the parser's errors that quote nothing of the file, which may hold secrets.
-var syntaxRE = regexp.MustCompile(`yaml: (line \d+: [^\n]*)$`)
+var syntaxRE = lazyre.New(`yaml: (line \d+: [^\n]*)$`)
 
 // Entries returns the top-level keys that have a value. Booleans and numbers are spelled as in JSON.
 func Entries(text string, keys []string) (map[string]string, error) {
