@@ -64,9 +64,13 @@ func hostOf(addr string) string {
 // withoutNames returns a copy whose fields have no names or quotes, and adds these to names with
 // their replacements. Its sentences may still have them.
 func (r *Run) withoutNames(names map[string]string) (*Run, error) {
-	// The series have only numbers and phases, and would take most of the time.
+	// The series and signals are mostly numbers, and would take most of the time.
 	texts := *r
 	texts.Series, texts.Tenths = nil, nil
+	if r.Observed != nil {
+		texts.Observed = new(*r.Observed)
+		texts.Observed.Signals = nil
+	}
 	var data bytes.Buffer
 	if err := json.NewEncoder(&data).Encode(&texts); err != nil {
 		return nil, err
@@ -76,6 +80,12 @@ func (r *Run) withoutNames(names map[string]string) (*Run, error) {
 		return nil, err
 	}
 	p.Series, p.Tenths = slices.Clone(r.Series), slices.Clone(r.Tenths)
+	if r.Observed != nil {
+		p.Observed.Signals = slices.Clone(r.Observed.Signals)
+		for i, s := range p.Observed.Signals {
+			p.Observed.Signals[i].AtS, p.Observed.Signals[i].Values = slices.Clone(s.AtS), slices.Clone(s.Values)
+		}
+	}
 	if fingerprint := p.Cluster.Fingerprint(); fingerprint != p.Cluster.ID { // guesses at the addresses could be tested against it
 		p.Cluster.ID = secret.Pseudonym(fingerprint)
 		names[fingerprint] = p.Cluster.ID
@@ -195,17 +205,24 @@ func hider(names map[string]string) func(string) string {
 				s = replaceWord(s, name, names[name])
 			}
 		}
-		if !strings.ContainsAny(s, "/:.") { // as most are, which saves the time of the patterns
+		// Most texts lack the punctuation that a pattern requires, which saves its time.
+		if strings.Contains(s, "://") {
+			s = urlRE.ReplaceAllString(s, "an address")
+		}
+		if strings.Count(s, ".") >= 3 {
+			s = ipv4RE.ReplaceAllString(s, "an address")
+		}
+		if strings.Count(s, ":") >= 2 {
+			s = ipv6RE.ReplaceAllStringFunc(s, func(found string) string {
+				if _, err := netip.ParseAddr(found); err != nil {
+					return found
+				}
+				return "an address"
+			})
+		}
+		if !strings.Contains(s, "/") {
 			return s
 		}
-		s = urlRE.ReplaceAllString(s, "an address")
-		s = ipv4RE.ReplaceAllString(s, "an address")
-		s = ipv6RE.ReplaceAllStringFunc(s, func(found string) string {
-			if _, err := netip.ParseAddr(found); err != nil {
-				return found
-			}
-			return "an address"
-		})
 		return pathRE.ReplaceAllStringFunc(s, func(found string) string {
 			if found == " /s" { // a unit
 				return found

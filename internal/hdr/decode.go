@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"sync"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
@@ -16,6 +17,16 @@ const maxPlainBytes = 4 << 20
 
 var errEncoding = errors.New("not a histogram in the V2 compressed encoding")
 
+// inflaters are kept, because each has a window of 32 KiB, which is more than most histograms.
+var inflaters sync.Pool
+
+func inflater(r io.Reader) (io.Reader, error) {
+	if z, ok := inflaters.Get().(io.Reader); ok {
+		return z, z.(zlib.Resetter).Reset(r, nil)
+	}
+	return zlib.NewReader(r)
+}
+
 // Decode returns the [Buckets] of the histogram that [Encode] has written. The library's Decode
 // would allocate the empty ones too, which takes most of the time of a page with many runs.
 func Decode(encoded string) (all []Bucket, err error) {
@@ -23,10 +34,11 @@ func Decode(encoded string) (all []Bucket, err error) {
 	if err != nil || len(raw) < outerHeader {
 		return nil, errEncoding
 	}
-	z, err := zlib.NewReader(bytes.NewReader(raw[outerHeader:]))
+	z, err := inflater(bytes.NewReader(raw[outerHeader:]))
 	if err != nil {
 		return nil, errEncoding
 	}
+	defer inflaters.Put(z)
 	b, err := io.ReadAll(io.LimitReader(z, maxPlainBytes))
 	if err != nil || len(b) < hdrhistogram.ENCODING_HEADER_SIZE || len(b) == maxPlainBytes {
 		return nil, errEncoding

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"runtime/debug"
 
 	"raftrig/internal/render"
 	"raftrig/internal/results"
@@ -14,12 +13,8 @@ import (
 // Files says where a report goes. A Site replaces the Page, and Charts is a further folder for SVG files.
 type Files struct{ Page, Site, Charts string }
 
-// gcPercent trades memory for time, because a report keeps most of what it reads.
-const gcPercent = 300
-
 // Write reads the inputs, writes the report, and returns the list of its files. notes receives what it has left out.
 func (f Files) Write(ctx context.Context, inputs []string, o Options, notes io.Writer) (render.Document, error) {
-	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	r, err := Open(ctx, inputs, o)
 	if err != nil {
 		return nil, err

@@ -42,6 +42,9 @@ func hideIn(v reflect.Value, f, known, quotes secret.Filter) {
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
+			if kind := v.Field(i).Kind(); kind >= reflect.Bool && kind <= reflect.Float64 { // most are, and Type.Field is slow
+				continue
+			}
 			switch field := v.Type().Field(i); {
 			case !field.IsExported() || slices.Contains([]string{"Series", "Tenths", "Signals", "Histogram"}, field.Name): // numbers
 			case isQuote(v.Type(), field):

@@ -89,12 +89,18 @@ func ReadFrom(r io.Reader, limit int64) ([]byte, error) { return read(r, 0, limi
 func read(r io.Reader, expected, limit int64) ([]byte, error) {
 	raw := &io.LimitedReader{R: r, N: limit + 1}
 	b := bytes.NewBuffer(make([]byte, 0, expected+bytes.MinRead))
-	if _, err := b.ReadFrom(Decode(raw)); err != nil {
+	if _, err := b.ReadFrom(raw); err != nil {
 		return nil, err
 	} else if raw.N == 0 {
 		return nil, tooLarge(limit)
 	}
 	text := b.Bytes()
+	if len(text) > 0 && text[0] >= utf8.RuneSelf { // it may be a byte order mark
+		var err error
+		if text, err = io.ReadAll(Decode(b)); err != nil {
+			return nil, err
+		}
+	}
 	if err := checkFormat(text); err != nil {
 		return nil, err
 	}
@@ -123,6 +129,9 @@ func checkFormat(data []byte) error {
 
 // checkUTF8 also refuses NUL, which is valid UTF-8 but occurs only in other encodings and in damaged files.
 func checkUTF8(text []byte) error {
+	if utf8.Valid(text) && bytes.IndexByte(text, 0) < 0 {
+		return nil
+	}
 	number := 0
 	for line := range bytes.Lines(text) {
 		number++
