@@ -64,6 +64,12 @@ func TestGroups(t *testing.T) {
 	}
 }
 
+func TestGroupsElect(t *testing.T) {
+	p := commonGroup(realServer(t, ""))
+	p.Argv = append(p.Argv, "--raft-groups", "7")
+	clustertest.FirstElection(t, p)
+}
+
 func TestDataOfOtherGroups(t *testing.T) {
 	p := commonGroup(realServer(t, ""))
 	data := p.Durable(t, record.Written, t.TempDir())

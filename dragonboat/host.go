@@ -23,6 +23,7 @@ type process struct {
 	settings  settings
 	dir       nodeDir
 	transport *transport
+	loopback  loopback
 	host      *dragonboat.NodeHost
 	committed atomic.Uint64
 	nodes     []*node // by group

@@ -204,6 +204,9 @@ func (n *node) leader() gateway.Leadership {
 	if err != nil {
 		return gateway.Leadership{} // closed
 	}
+	if term == 0 {
+		term = n.startingTerm()
+	}
 	return gateway.Leadership{Leader: int(id), Term: term}
 }
 

@@ -1,6 +1,7 @@
 package etcdraft
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -124,7 +125,7 @@ func (m *mux) closeDisk() error {
 	return m.disk.wal.Close()
 }
 
-// replica is what the gateway sees of a group. It hides membership changes and Campaign.
+// replica is what the gateway sees of a group. It hides membership changes.
 type replica struct {
 	gateway.Replica
 	node *node
@@ -140,6 +141,9 @@ func (r replica) Propose(batch []gateway.Proposal, sink gateway.Sink) {
 		serve.Reject(batch, sink, err)
 	}
 }
+
+// Campaign implements gateway.Campaigner.
+func (r replica) Campaign(ctx context.Context) error { return r.node.Campaign(ctx) }
 
 // Reads implements gateway.Reader.
 func (r replica) Reads() []loadgen.Consistency { return r.node.Reads() }

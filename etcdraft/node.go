@@ -183,7 +183,13 @@ func (n *node) Campaign(context.Context) error {
 	if err := n.CheckNew(0); err != nil {
 		return err
 	}
-	if !n.call(func() error { return n.raft.Campaign() }) {
+	campaign := func() error {
+		if n.raft.BasicStatus().GetTerm() > 0 { // an election has begun since the check
+			return nil
+		}
+		return n.raft.Campaign()
+	}
+	if !n.call(campaign) {
 		return errStopped
 	}
 	return nil

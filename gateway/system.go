@@ -75,7 +75,7 @@ func (c *remote) declare() loadgen.System {
 		Safety:      loadgen.Safety{Inspector: c},
 		Observation: loadgen.Observation{Observe: c.Observe},
 		Membership:  loadgen.Membership{Reconfigurer: c},
-		Leadership:  loadgen.Leadership{GroupTransferrer: c, Campaign: c.Campaign, RequestTransfer: c.RequestTransfer},
+		Leadership:  loadgen.Leadership{GroupTransferrer: c, Campaign: c.Campaign, CampaignGroups: c.CampaignGroups, RequestTransfer: c.RequestTransfer},
 	})
 }
 

@@ -87,6 +87,9 @@ type Leadership struct {
 	// Campaign makes a node start a new cluster's first election, and does not wait for the result.
 	// The node must refuse if it is no founding voter, or if it has seen an election.
 	Campaign func(ctx context.Context, node int) error
+	// CampaignGroups is Campaign in some of several Raft groups. A group that refuses must not stop
+	// the others. Calls for different nodes overlap.
+	CampaignGroups func(ctx context.Context, node int, groups []int) error
 	// RequestTransfer is TransferLeader for a known leader. It waits for no other node's status, so
 	// it works for a target that is down. See [ErrNotSent].
 	RequestTransfer func(ctx context.Context, leader, to int) error

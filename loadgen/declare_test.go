@@ -42,6 +42,7 @@ type funcMethods interface {
 	Survey(context.Context) func(context.Context) (first, last []signals.Sample, missing []string)
 	Ping(context.Context, int) time.Duration
 	Campaign(context.Context, int) error
+	CampaignGroups(context.Context, int, []int) error
 	RequestTransfer(context.Context, int, int) error
 	Compact(context.Context) error
 	Defragment(context.Context, int) error

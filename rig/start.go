@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"raftrig/internal/fleet/control"
 	"raftrig/internal/host/inventory"
@@ -86,11 +87,18 @@ func (c ownCluster) start(ctx context.Context, s Streams, n nodeStart) error {
 		}
 		return nil
 	}
-	awaitLeader := slices.Concat([]string{"leader"}, c.desc.Client.ClusterFlags, c.options.Args(option.NODES), []string{"-wait", "60s"})
+	awaitLeader := slices.Concat([]string{"leader"}, c.desc.Client.ClusterFlags, c.options.Args(option.NODES), []string{"-wait", leaderWait(c.options.From())})
 	if all := c.options.From(); all.Int(option.LEADER) > 1 { // the run then needs no transfer
 		awaitLeader = append(awaitLeader, all.Args(option.LEADER)...)
 	}
 	return c.startWithNonVoters(ctx, s, n, awaitLeader)
+}
+
+// leaderWait is how long a start waits for a leader. Nodes with data elect only after up to three
+// election timeouts, and may need a second round.
+func leaderWait(options option.Set) string {
+	limit := max(time.Minute, 6*options.Duration(option.ELECTION_TIMEOUT, 0))
+	return fmt.Sprintf("%.0fs", limit.Seconds())
 }
 
 // startAndForm starts the nodes of a product whose client has to form the cluster, and has it do so.

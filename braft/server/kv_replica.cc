@@ -101,7 +101,7 @@ bool KvReplica::TimeoutNow() const {
   constexpr int64_t kInitialTerm = 1;
   const std::string self = braft::PeerId(options_.address).to_string();
   braft::TimeoutNowRequest request;
-  request.set_group_id(options_.group);
+  request.set_group_id(node_->node_id().group_id);
   request.set_server_id(self);
   request.set_peer_id(self);
   request.set_term(kInitialTerm);

@@ -1235,7 +1235,10 @@ func (*TransferLeaderResponse) Descriptor() ([]byte, []int) {
 }
 
 type CampaignRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// With several Raft groups: those in which the node campaigns, each at most once. A group
+	// that refuses makes the call fail, but does not stop the others.
+	Groups        []uint32 `protobuf:"varint,1,rep,packed,name=groups,proto3" json:"groups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1268,6 +1271,13 @@ func (x *CampaignRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use CampaignRequest.ProtoReflect.Descriptor instead.
 func (*CampaignRequest) Descriptor() ([]byte, []int) {
 	return file_gateway_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *CampaignRequest) GetGroups() []uint32 {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
 }
 
 type CampaignResponse struct {
@@ -1630,8 +1640,9 @@ const file_gateway_proto_rawDesc = "" +
 	"\x15TransferLeaderRequest\x12\x0e\n" +
 	"\x02to\x18\x01 \x01(\rR\x02to\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\rR\x05group\"\x18\n" +
-	"\x16TransferLeaderResponse\"\x11\n" +
-	"\x0fCampaignRequest\"\x12\n" +
+	"\x16TransferLeaderResponse\")\n" +
+	"\x0fCampaignRequest\x12\x16\n" +
+	"\x06groups\x18\x01 \x03(\rR\x06groups\"\x12\n" +
 	"\x10CampaignResponse\"#\n" +
 	"\rValuesRequest\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\x04R\x04keys\"B\n" +

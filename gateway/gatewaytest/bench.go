@@ -33,7 +33,10 @@ const benchSize = 64 // bytes of a value
 // sleeps, and is woken for each message, as it never is with all nodes in one
 // process. So it is measured with idle CPUs that stay awake too (idle=poll), where
 // the user may have that.
+//
+// A product with several Raft groups also reports how long a thousand of them take to start.
 func Benchmark(b *testing.B, p Product) {
+	b.Run("groups=1000", func(b *testing.B) { benchmarkStart(b, p, 1000) })
 	b.Run("outstanding=100", func(b *testing.B) {
 		compare(b, p, 100, 30_000, func(in, through figures) map[string]float64 {
 			return map[string]float64{"in-process-ops/s": in.rate, "gateway-ops/s": through.rate, "%": 100 * through.rate / in.rate,

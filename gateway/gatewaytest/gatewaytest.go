@@ -111,6 +111,7 @@ func Run(t *testing.T, p Product) {
 		clustertest.FollowerReads(t, CommonProduct(p.Servers(), p.Server().Port, p.Reads...))
 	})
 	add("Groups", scenario.Busy, testGroups)
+	add("GroupsElect", scenario.Waiting, testGroupsElect)
 	add("Signals", scenario.Busy, testSignals)
 	add("Stages", scenario.Waiting, testStages)
 	add("OnlyTheLeaderServes", scenario.Waiting, testOnlyTheLeaderServes)

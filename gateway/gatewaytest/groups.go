@@ -3,10 +3,8 @@ package gatewaytest
 import (
 	"path/filepath"
 	"slices"
-	"strconv"
 	"testing"
 
-	"raftrig/gateway/serve"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 	"raftrig/record"
@@ -15,14 +13,11 @@ import (
 // testGroups has a node miss more than the groups' logs keep, so that it comes back through
 // snapshots. In memory it comes back empty. On disk, all nodes then restart.
 func testGroups(t *testing.T, product Product) {
-	if product.Server().StartGroups == nil {
-		t.Skip("serve.Program.StartGroups is nil")
-	}
 	const groups = 8
+	p := product.withGroups(t, groups)
 	for _, durable := range []string{record.Memory, record.Written, record.Synced} {
 		t.Run(durable, func(t *testing.T) {
-			p := product.Servers()
-			flags := append([]string{"-" + serve.GroupsFlag, strconv.Itoa(groups), "-snapshot-threshold", "20", "-snapshot-trailing", "10"}, p.QuickElections...)
+			flags := append([]string{"-snapshot-threshold", "20", "-snapshot-trailing", "10"}, p.QuickElections...)
 			c := clustertest.New(t, p, append(flags, p.Durable(t, durable, filepath.Join(t.TempDir(), "{id}"))...)...)
 			start := func(nodes ...int) {
 				for _, id := range nodes {

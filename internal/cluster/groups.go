@@ -203,12 +203,15 @@ func (c *Cluster) Balance(ctx context.Context) ([]loadgen.NodeStatus, error) {
 	}
 }
 
+// inTurn returns the node that leads a group once the leaders are balanced.
+func inTurn(nodes []int, group int) int { return nodes[group%len(nodes)] }
+
 type move struct{ group, from, to int }
 
 func misplaced(nodes []loadgen.NodeStatus) (moves []move) {
 	up := Numbers(slices.DeleteFunc(slices.Clone(nodes), func(n loadgen.NodeStatus) bool { return n.Err != nil }))
 	for group, r := range Reigns(nodes) {
-		if to := up[group%len(up)]; r.Leader != to {
+		if to := inTurn(up, group); r.Leader != to {
 			moves = append(moves, move{group, r.Leader, to})
 		}
 	}

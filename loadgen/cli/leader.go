@@ -20,7 +20,7 @@ func (c *command) leader(ctx context.Context, args []string) error {
 	var wait time.Duration
 	c.flags.Var(knobs.Duration(&wait, 0), "wait", "`time` to wait for a leader that all others follow")
 	among := c.flags.String("nodes", "", "comma-separated `numbers` of the nodes that must be up (default all)")
-	first := c.flags.Int("leader", 1, "`node` that holds the first election of a new cluster, with -wait")
+	first := c.flags.Int("leader", 1, "`node` that holds the first election of a new cluster with one Raft group, with -wait")
 	cl, err := c.open(ctx, args)
 	if err != nil {
 		return err
@@ -31,9 +31,11 @@ func (c *command) leader(ctx context.Context, args []string) error {
 			return *among != "" && !slices.Contains(strings.Split(*among, ","), strconv.Itoa(n.Node))
 		}))
 	}
-	campaigned := false
+	elections := cl.FirstElections(*first)
 	nodes, ok := cl.Await(ctx, wait, func(nodes []loadgen.NodeStatus) bool {
-		campaigned = campaigned || wait > 0 && cl.CampaignIfNew(ctx, nodes, *first)
+		if wait > 0 {
+			elections.Start(ctx, nodes)
+		}
 		return cluster.LeaderAgreed(nodes) && (wait == 0 || missing(nodes) == nil)
 	})
 	l := loadgen.Leading(nodes)

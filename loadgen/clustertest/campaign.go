@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"testing"
 
 	"raftrig/internal/cluster"
@@ -13,7 +12,8 @@ import (
 )
 
 // FirstElection tests that a new cluster campaigns on request, and that no other does. No timeout
-// expires during it, so every election is one that was asked for. Run includes it.
+// expires during it, so every election is one that was asked for. The servers may have several
+// Raft groups. Run includes it.
 func FirstElection(t *testing.T, p Product) {
 	if !p.Campaigns {
 		t.Skip("the product does not campaign on request")
@@ -21,34 +21,59 @@ func FirstElection(t *testing.T, p Product) {
 	const first = 2
 	data := t.TempDir()
 	c := New(t, p, append(p.Durable(t, record.Written, filepath.Join(data, "{id}")), "--election-timeout", "60s")...)
-	campaign := loadgen.CapabilitiesOf(c.Sys).Leadership.Campaign
-	mustRefuse := func(when string) {
-		t.Helper()
-		for id := 1; id <= Nodes; id++ {
-			if campaign(t.Context(), id) == nil {
-				t.Errorf("node %d has campaigned %s", id, when)
-			}
+
+	// The client already waits when the last node starts, as on a fleet.
+	c.StartNode(1)
+	c.StartNode(2)
+	c.Await("two nodes to answer", func(nodes []loadgen.NodeStatus) bool { return allAnswer(nodes[:2]) })
+	failure := make(chan string, 1)
+	go func() {
+		_, _, stderr := c.Client("leader", "-wait", "50s", "-leader", strconv.Itoa(first))
+		failure <- stderr
+	}()
+	c.StartNode(3)
+	if stderr := <-failure; stderr != "" {
+		t.Fatal(stderr)
+	}
+	nodes := c.Await("all nodes to answer", allAnswer)
+	for group, reign := range cluster.Reigns(nodes) {
+		want := first
+		if cluster.Grouped(nodes) {
+			want = group%Nodes + 1
+		}
+		if reign.Leader != want {
+			t.Errorf("node %d leads group %d, and node %d was to campaign", reign.Leader, group, want)
 		}
 	}
-	c.Must(c.Local.StartAll())
-	c.Await("all nodes to answer", allAnswer)
-	if _, stdout, stderr := c.Client("leader", "-wait", "50s", "-leader", strconv.Itoa(first)); !strings.HasPrefix(stdout, "node 2 leads") {
-		t.Fatalf("node %d was asked to campaign: %s%s", first, stdout, stderr)
-	}
-	mustRefuse("under a leader")
+	c.mustRefuseToCampaign("under a leader")
 
 	for id := 1; id <= Nodes; id++ {
 		c.Kill(id)
 	}
 	c.Must(c.Local.StartAll())
-	c.Await("all nodes to answer", allAnswer)
-	mustRefuse("after a restart")
+	c.mustRefuseToCampaign("after a restart")
 
 	c.Kill(first)
 	c.Must(os.RemoveAll(filepath.Join(data, strconv.Itoa(first))))
 	c.StartNode(first)
-	nodes := c.Await("all nodes to answer", allAnswer)
-	if (&cluster.Cluster{System: c.Sys}).CampaignIfNew(t.Context(), nodes, first) {
+	nodes = c.Await("all nodes to answer", allAnswer)
+	if (&cluster.Cluster{System: c.Sys}).FirstElections(first).Start(t.Context(), nodes) {
 		t.Errorf("a node that has lost its data was asked to campaign: %+v", nodes)
+	}
+}
+
+func (c *Cluster) mustRefuseToCampaign(when string) {
+	c.TB.Helper()
+	ctx, can := c.TB.Context(), loadgen.CapabilitiesOf(c.Sys).Leadership
+	groups := loadgen.GroupCount(c.Await("all nodes to answer", allAnswer))
+	for id := 1; id <= Nodes; id++ {
+		if groups == 0 && can.Campaign(ctx, id) == nil {
+			c.TB.Errorf("node %d has campaigned %s", id, when)
+		}
+		for group := range groups {
+			if can.CampaignGroups(ctx, id, []int{group}) == nil {
+				c.TB.Errorf("node %d has campaigned in group %d %s", id, group, when)
+			}
+		}
 	}
 }

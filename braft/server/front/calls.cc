@@ -1,6 +1,9 @@
 #include "calls.h"
 
 #include <algorithm>
+#include <atomic>
+#include <memory>
+#include <utility>
 
 #include "connection.h"
 #include "wire.h"
@@ -89,6 +92,41 @@ std::string Writes(const Groups& groups, uint64_t first, uint64_t last) {
   return Frame(Kind::kWrites, message);
 }
 
+// Campaigns asks replicas one after another, because each request takes a connection and a stack.
+// A refusal does not stop the others.
+struct Campaigns : std::enable_shared_from_this<Campaigns> {
+  // Whichever of a call and its result ends last goes on, so results at once do not deepen the stack.
+  void Continue() {
+    while (next < replicas.size()) {
+      unfinished = 2;
+      replicas[next++]->Campaign([self = shared_from_this()](std::string error) {
+        if (self->first_error.empty()) self->first_error = std::move(error);
+        if (--self->unfinished == 0) self->Continue();
+      });
+      if (--unfinished > 0) return;
+    }
+    done(first_error);
+  }
+
+  std::vector<Replica*> replicas;
+  Replica::Done done;
+  size_t next = 0;
+  std::atomic<int> unfinished;
+  std::string first_error;
+};
+
+void Campaign(const Groups& groups, std::vector<uint64_t> named, Replica::Done done) {
+  if (named.empty() && groups.size() == 1) named = {0};
+  std::ranges::sort(named);
+  if (named.empty() || named.back() >= groups.size() || std::ranges::adjacent_find(named) != named.end()) {
+    return done("a campaign must name some of the groups 0 to " + std::to_string(groups.size() - 1) + ", each once");
+  }
+  const auto campaigns = std::make_shared<Campaigns>();
+  for (const uint64_t group : named) campaigns->replicas.push_back(groups[group].replica);
+  campaigns->done = std::move(done);
+  campaigns->Continue();
+}
+
 }  // namespace
 
 bool Call(Kind kind, std::string_view message, const Groups& groups,
@@ -100,8 +138,8 @@ bool Call(Kind kind, std::string_view message, const Groups& groups,
   uint64_t first, second;
   std::vector<uint64_t> keys;
   if (!ParseNumbers(message, &first, &second)) return false;
-  if (groups.size() > 1 && (kind == Kind::kMembers || kind == Kind::kCampaign)) {
-    respond(Error("a node with several Raft groups neither changes members nor campaigns", true));
+  if (groups.size() > 1 && kind == Kind::kMembers) {
+    respond(Error("a node with several Raft groups does not change members", true));
     return true;
   }
   Replica* const replica = groups[0].replica;
@@ -127,7 +165,8 @@ bool Call(Kind kind, std::string_view message, const Groups& groups,
       }
       break;
     case Kind::kCampaign:
-      replica->Campaign(done);
+      if (!ParseKeys(message, &keys)) return false;
+      Campaign(groups, std::move(keys), done);
       break;
     default:
       if (first < kJoin || first > kRemove) {

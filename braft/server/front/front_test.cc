@@ -10,6 +10,7 @@
 #include <set>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <utility>
 
 #include "../expect.h"
 #include "calls.h"
@@ -413,6 +414,54 @@ void TestGroupCalls() {
   EXPECT(succeeds(Kind::kTransfer, 1, 4) && !succeeds(Kind::kTransfer, 1, 5) && !succeeds(Kind::kMembers, kJoin, 1));
 }
 
+// Campaigner keeps a campaign open until the test ends it, unless it refuses at once.
+class Campaigner : public Null {
+ public:
+  using Null::Null;
+  void Campaign(Done done) override {
+    ++asked;
+    if (refuses) return done("not new");
+    pending = done;
+  }
+
+  int asked = 0;
+  bool refuses = false;
+  Done pending;
+};
+
+void TestCampaigns() {
+  Node<Campaigner> node(5), sole(1);
+  std::string response;
+  const auto campaign = [&](const Groups& groups, std::string_view packed) {
+    std::string request;
+    if (!packed.empty()) wire::PutBytes(&request, 1, packed);
+    response.clear();
+    EXPECT(Call(Kind::kCampaign, request, groups, [&](std::string frame) { response = frame; }));
+  };
+  const auto responded = [&](Kind kind) { return !response.empty() && static_cast<Kind>(response[0]) == kind; };
+  const auto asked = [&] {
+    std::string counts;
+    for (const Campaigner& replica : node.replicas) counts += std::to_string(replica.asked);
+    return counts;
+  };
+  for (const char* wrong : {"", "\1\5", "\1\2\1"}) {
+    campaign(node.groups, wrong);
+    EXPECT(responded(Kind::kError) && asked() == "00000");
+  }
+
+  node.replicas[2].refuses = true;
+  campaign(node.groups, "\1\2\4");
+  EXPECT(asked() == "01000");
+  std::exchange(node.replicas[1].pending, nullptr)("");
+  EXPECT(response.empty() && asked() == "01101");
+  std::exchange(node.replicas[4].pending, nullptr)("");
+  EXPECT(responded(Kind::kError));
+
+  campaign(sole.groups, "");
+  std::exchange(sole.replicas[0].pending, nullptr)("");
+  EXPECT(responded(Kind::kCampaign));
+}
+
 // Each group has had a few writes, in blocks of numbers that lie far apart.
 void TestGroupMemory() {
   const auto allocated = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
@@ -448,6 +497,7 @@ int main() {
   raftrig::front::TestServer();
   raftrig::front::TestGroups();
   raftrig::front::TestGroupCalls();
+  raftrig::front::TestCampaigns();
   raftrig::front::TestGroupMemory();
   if (raftrig::failures == 0) puts("ok: braft/server/front");
   return raftrig::failures == 0 ? 0 : 1;

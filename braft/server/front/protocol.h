@@ -41,6 +41,7 @@ struct Proposal {
 
 // The parsers return false for a malformed message.
 bool ParseProposals(std::string_view message, std::vector<Proposal>* proposals);
+// ParseKeys also reads the groups of a CampaignRequest.
 bool ParseKeys(std::string_view message, std::vector<uint64_t>* keys);
 // ParseNumbers reads fields 1 and 2, which are all that the other requests have.
 bool ParseNumbers(std::string_view message, uint64_t* first, uint64_t* second);

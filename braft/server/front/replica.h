@@ -66,6 +66,7 @@ class Replica {
   virtual uint64_t SnapshotsInstalled() { return 0; }
 
   // Campaign starts a new cluster's first election. Only a founder that has seen no election does.
+  // Unlike the other methods, it may be called on the thread on which another group's has ended.
   virtual void Campaign(Done done) { done("this node is not a founder of a new cluster"); }
 
   virtual void TransferLeader(uint32_t to, Done done) = 0;
