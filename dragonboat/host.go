@@ -76,16 +76,34 @@ func startHost(o serve.Options, groups []serve.Options, s settings) (_ *process,
 	if p.host, err = dragonboat.NewNodeHost(p.hostConfig()); err != nil {
 		return nil, err
 	}
+	p.transport.starting.Store(p.grouped())
 	p.transport.host.Store(p.host)
-	for _, n := range p.nodes {
-		if err := n.startReplica(); err != nil {
-			return nil, err
-		}
+	if err := p.startReplicas(); err != nil {
+		return nil, err
 	}
 	for _, n := range p.nodes {
 		n.run()
 	}
 	return p, nil
+}
+
+// startReplicas starts the groups one after another, as the library's lock would make it anyway.
+// The election timers of new groups run from the start of the last one.
+func (p *process) startReplicas() error {
+	lastReset := time.Now()
+	for i, n := range p.nodes {
+		if err := n.startReplica(); err != nil {
+			return err
+		}
+		if i > 0 && (i == len(p.nodes)-1 || time.Since(lastReset) > p.shared.ElectionTimeout/2) {
+			if err := p.resetNewTimers(p.nodes[:i]); err != nil {
+				return err
+			}
+			lastReset = time.Now()
+		}
+	}
+	p.transport.starting.Store(false)
+	return nil
 }
 
 // hostConfig returns the NodeHost's configuration for the node's profile.

@@ -63,6 +63,7 @@ type transport struct {
 	inMemory bool
 	shards   []shard                             // by group
 	host     atomic.Pointer[dragonboat.NodeHost] // set when it can be asked
+	starting atomic.Bool                         // some of several groups have not started
 
 	messages raftio.MessageHandler
 	chunks   raftio.ChunkHandler
@@ -191,6 +192,9 @@ func (t *transport) take(from, kind uint64, body []byte) (err error) {
 		if m := &batch.Requests[i]; m.Type == raftpb.ReplicateResp && !m.Reject {
 			t.shard(m.ShardID).limit.Replicated(int(from), m.LogIndex)
 		}
+	}
+	if t.starting.Load() {
+		batch.Requests = withoutFirstPreVotes(batch.Requests)
 	}
 	ready, err := t.clamp(batch.Requests)
 	if ready {
