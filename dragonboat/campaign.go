@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/lni/dragonboat/v4"
 	"github.com/lni/dragonboat/v4/raftio"
@@ -33,11 +34,15 @@ func (n *node) Campaign(ctx context.Context) error {
 		return err
 	}
 	return n.toSelf(ctx, func(send sender) (err error) {
+		began, next := time.Now(), time.Duration(0)
 		expired := serve.Until(ctx, func() bool {
 			if n.CheckNew(bootstrapTerm) != nil {
 				return true
 			}
-			err = send(n.timerReset(), n.bootstrapMessage(raftpb.TimeoutNow))
+			// The pauses double, so that the repeats cannot fill the replica's queue behind a slow disk.
+			if waited := time.Since(began); waited >= next {
+				err, next = send(n.timerReset(), n.bootstrapMessage(raftpb.TimeoutNow)), 2*waited
+			}
 			return err != nil
 		})
 		return errors.Join(err, expired)
