@@ -87,23 +87,26 @@ func (c ownCluster) start(ctx context.Context, s Streams, n nodeStart) error {
 		}
 		return nil
 	}
-	awaitLeader := slices.Concat([]string{"leader"}, c.desc.Client.ClusterFlags, c.options.Args(option.NODES), []string{"-wait", leaderWait(c.options.From())})
+	awaitLeader := slices.Concat([]string{"leader"}, c.desc.Client.ClusterFlags, c.options.Args(option.NODES), electionWait(c.options, "-wait", "60s"))
 	if all := c.options.From(); all.Int(option.LEADER) > 1 { // the run then needs no transfer
 		awaitLeader = append(awaitLeader, all.Args(option.LEADER)...)
 	}
 	return c.startWithNonVoters(ctx, s, n, awaitLeader)
 }
 
-// leaderWait is how long a start waits for a leader. Nodes with data elect only after up to three
-// election timeouts, and may need a second round.
-func leaderWait(options option.Set) string {
-	limit := max(time.Minute, 6*options.Duration(option.ELECTION_TIMEOUT, 0))
-	return fmt.Sprintf("%.0fs", limit.Seconds())
+// electionWait returns the client's flags for the wait for a leader, which are the usual ones unless
+// the election timeout is long. Nodes with data elect after up to three timeouts, and may need a second round.
+func electionWait(options option.Set, usual ...string) []string {
+	const longTimeout, timeouts = 10 * time.Second, 6
+	if timeout := options.From().Duration(option.ELECTION_TIMEOUT, 0); timeout >= longTimeout {
+		return []string{"-wait", (timeouts * timeout).String()}
+	}
+	return usual
 }
 
 // startAndForm starts the nodes of a product whose client has to form the cluster, and has it do so.
 func (c ownCluster) startAndForm(ctx context.Context, s Streams, n nodeStart) error {
-	return c.startWithNonVoters(ctx, s, n, slices.Concat(c.desc.Client.Form, []string{"-hosts", "{peers}"}, c.desc.Client.Flags))
+	return c.startWithNonVoters(ctx, s, n, slices.Concat(c.desc.Client.Form, electionWait(c.options), []string{"-hosts", "{peers}"}, c.desc.Client.Flags))
 }
 
 // startWithNonVoters is startNodes, after which the voters are a cluster. It then adds the
