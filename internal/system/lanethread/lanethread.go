@@ -60,6 +60,18 @@ func startSpareThreads() {
 	done.Wait()
 }
 
+// Slice keeps Go from preempting a goroutine that is not locked to its thread, and that holds its
+// processor in raw system calls. Each preemption would wake further threads.
+type Slice struct{ yieldAt int64 }
+
+// Tick starts a new time slice if one is due at now, in nanoseconds.
+func (s *Slice) Tick(now int64) {
+	if now >= s.yieldAt {
+		s.yieldAt = now + interval
+		goyield()
+	}
+}
+
 // Thread is the locked thread of one lane. The zero value never yields.
 type Thread struct {
 	id      int
@@ -116,9 +128,10 @@ func (t *Thread) yield(now int64) {
 // move continues on the calling thread. It reads the former one's state only now, because those
 // system calls would delay a request at every yield.
 func (t *Thread) move(id int) {
-	own := settingsOf(t.id)
-	settingsOf(id).applyTo(t.id)
-	own.applyTo(id)
+	if own, other := settingsOf(t.id), settingsOf(id); own != other {
+		other.applyTo(t.id)
+		own.applyTo(id)
+	}
 	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, t.timerSlack, 0, 0, 0)
 	t.offset += cpuOf(t.id) - cpuOf(id)
 	t.id = id
