@@ -2,6 +2,7 @@ package disklog
 
 import (
 	"encoding/binary"
+	"io"
 	"os"
 	"sync"
 )
@@ -55,6 +56,10 @@ func (m *mark) write(index uint64) error {
 	m.index = index
 	binary.BigEndian.PutUint64(m.bytes[:], index)
 	binary.BigEndian.PutUint64(m.bytes[8:], ^index)
-	_, err := m.file.WriteAt(m.bytes[:], 0)
+	// DISK intercepts each pwrite, which would cost more than the sync that it follows.
+	if _, err := m.file.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	_, err := m.file.Write(m.bytes[:])
 	return err
 }
