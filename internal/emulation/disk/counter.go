@@ -62,7 +62,9 @@ type file struct {
 }
 
 // NewCounter returns a Counter for which the files created before a time are already on disk.
-func NewCounter(began time.Time) *Counter { return &Counter{began: began, files: map[fileID]*file{}} }
+func NewCounter(began time.Time) *Counter {
+	return &Counter{began: began, files: map[fileID]*file{}, proc: proc{folders: map[folder]int{}}}
+}
 
 // Count notes a positional write, or returns what a sync writes.
 func (c *Counter) Count(call Call) (w Write, isSync bool) {
@@ -109,16 +111,16 @@ func (c *Counter) write(thread, fd int, offset int64, length uint64) {
 
 // sync with times is fsync, which unlike fdatasync also stores the modification time.
 func (c *Counter) sync(thread, fd int, times bool) Write {
-	st, ok := c.stat(thread, fd)
-	if !ok || !regular(st) {
-		return Write{Guessed: !ok, Commit: ok} // a directory is synced for its new entries
-	}
 	// Seeking in a duplicate of the descriptor would move the node's position.
-	own, ok := c.open(thread, "/fd/", fd)
+	own, ok := c.open(thread, "/fd", fd)
 	if !ok {
 		return Write{Guessed: true}
 	}
 	defer unix.Close(own)
+	st, ok := c.statOwn(own)
+	if !ok || !regular(st) {
+		return Write{Guessed: !ok, Commit: ok} // a directory is synced for its new entries
+	}
 	f, size := c.file(st), int64(st.Size)
 	rewritten := size == f.size && st.Mtime != f.modified
 	if size < f.size {

@@ -2,9 +2,12 @@ package disk
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"os"
+	"os/exec"
+	"runtime"
 	"testing"
 	"time"
 	"unsafe"
@@ -195,4 +198,36 @@ func TestCountingDoesNotAllocate(t *testing.T) {
 	if n := testing.AllocsPerRun(20, func() { s.call(unix.SYS_PWRITE64, s.fd, 0, 64, 0); s.sync() }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
+}
+
+// More threads than there are open folders are all counted, and leave no descriptors behind.
+func TestManyThreads(t *testing.T) {
+	s := newSubject(t)
+	for range 2 * maxFolders {
+		counted := make(chan Write)
+		s.write(PageSize)
+		go func() {
+			runtime.LockOSThread() // the thread ends with this goroutine
+			w, _ := s.counter.Count(Call{Thread: unix.Gettid(), Number: unix.SYS_FDATASYNC, Args: [6]uint64{uint64(s.fd)}})
+			counted <- w
+		}()
+		s.expect(<-counted, 1, 1, false)
+	}
+	if open := len(s.counter.folders); open > maxFolders {
+		t.Errorf("%d folders are open", open)
+	}
+}
+
+// A thread may get the number of one that has ended, whose folder is still open.
+func TestReusedThreadNumber(t *testing.T) {
+	s := newSubject(t)
+	ended := exec.Command("sleep", "60")
+	s.must(nil, ended.Start())
+	stale, err := unix.Open(fmt.Sprintf("/proc/%d/fd", ended.Process.Pid), unix.O_PATH|unix.O_CLOEXEC, 0)
+	_ = ended.Process.Kill()
+	_ = ended.Wait()
+	s.must(nil, err)
+	s.counter.folders[folder{os.Getpid(), "/fd"}] = stale
+	s.write(PageSize)
+	s.expect(s.sync(), 1, 1, false)
 }
