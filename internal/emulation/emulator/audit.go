@@ -12,7 +12,7 @@ import (
 // maxNodes is the largest node number.
 const maxNodes = 7
 
-// audit has the emulator's counters. The loop writes them, and any goroutine may read them.
+// audit has the emulator's counters. Any goroutine may read them.
 type audit struct {
 	realTime                           atomic.Bool
 	bytes, lost, congested, overflowed atomic.Int64
@@ -20,8 +20,8 @@ type audit struct {
 	syncs, slowed, heldNS, overlapping [maxNodes]atomic.Int64
 	attached                           [maxNodes]atomic.Bool
 	diskBytes, diskIOs, uncounted      [maxNodes]atomic.Int64
-	// oldest is when the oldest sync in progress began, or 0. A Monitor resets longestNS.
-	oldest, longestNS, shortestNS [maxNodes]atomic.Int64
+	// A Monitor resets longestNS.
+	longestNS, shortestNS [maxNodes]atomic.Int64
 	// sendingNS is how long each link with limited bandwidth took to send what it delivered.
 	sendingNS [maxNodes * maxNodes]atomic.Int64
 }
@@ -91,10 +91,10 @@ func (e *emulator) read() Reading {
 	}
 	for i := range maxNodes {
 		r.Syncs[i], r.Slowed[i], r.HeldNS[i] = a.syncs[i].Load(), a.slowed[i].Load(), a.heldNS[i].Load()
-		r.ShortestNS[i], r.Overlapping[i] = a.shortestNS[i].Load(), a.overlapping[i].Load()
+		r.ShortestNS[i], r.Overlapping[i], r.BusyNS[i] = a.shortestNS[i].Load(), a.overlapping[i].Load(), e.disks.volumes[i].busy()
 		r.Attached[i], r.DiskBytes[i], r.DiskIOs[i], r.Uncounted[i] = a.attached[i].Load(), a.diskBytes[i].Load(), a.diskIOs[i].Load(), a.uncounted[i].Load()
 	}
-	r.DiskModeled, r.BusyNS = e.disks.modeled, e.disks.busy()
+	r.DiskModeled = e.disks.modeled
 	for i := range r.SendingNS {
 		r.SendingNS[i] = a.sendingNS[i].Load()
 	}

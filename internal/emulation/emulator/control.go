@@ -103,7 +103,7 @@ func (e *emulator) answer(conn *net.UnixConn) {
 	}
 	r := e.read()
 	if request[0] == monitorRequest {
-		r.LongestNS = e.audit.takeLongest()
+		r.LongestNS = e.disks.takeLongest()
 	}
 	if err := json.NewEncoder(conn).Encode(r); err == nil && extra != nil {
 		_ = conn.SetDeadline(time.Time{})

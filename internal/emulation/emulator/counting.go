@@ -5,11 +5,11 @@ import (
 	"slices"
 	"sync"
 	"time"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 
 	"raftrig/internal/emulation/disk"
+	"raftrig/internal/system/lanethread"
 	"raftrig/record"
 )
 
@@ -26,14 +26,15 @@ type counter struct {
 }
 
 // count serves a listener under DISK until the node's last process has ended. It lets writes
-// proceed at once, and passes syncs to the loop with their sizes.
+// proceed at once, and holds syncs with their sizes for the loop to release.
 func (d *disks) count(l listener) {
 	// Since Linux 6.6, a notification then stays on its CPU.
 	_ = unix.IoctlSetInt(l.fd, unix.SECCOMP_IOCTL_NOTIF_SET_FLAGS, unix.SECCOMP_USER_NOTIF_FD_SYNC_WAKE_UP)
 	c, polled := &d.counters[l.node-1], []unix.PollFd{{Fd: int32(l.fd), Events: unix.POLLIN}}
+	var slice lanethread.Slice
 	for {
-		// A raw call, for the reason given in sleep. The runtime interrupts it to preempt.
-		if _, _, errno := unix.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(&polled[0])), 1, 0, 0, 0, 0); errno != 0 {
+		slice.Tick(now())
+		if _, errno := poll(polled, nil); errno != 0 {
 			runtime.Gosched()
 			continue
 		}
@@ -52,7 +53,8 @@ func (d *disks) count(l listener) {
 		h.write, ok = c.Count(call)
 		c.mu.Unlock()
 		if ok {
-			d.post(event{kind: counted, heldSync: h})
+			d.hold(h)
+			d.alarm.notify(d)
 		} else {
 			h.proceed()
 		}

@@ -5,6 +5,9 @@
 // carry the frames, and seccomp notifications hold the syncs. One thread serves both and never
 // spins, because it shares its cores with the cluster. Other threads measure the size of syncs.
 //
+// A wakeup costs more than the work that follows it, so the threads wake each other only when work is
+// due; see alarm.go. BenchmarkFloor sets the CPU time beside that of a bare C loop.
+//
 // Measuring a sync can block on a file lock, for which no packet may wait. A node with DURABLE=memory
 // has no disk, so its syncs are not delayed. docs/conditions.md describes the model and its omissions.
 //

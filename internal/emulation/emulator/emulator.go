@@ -8,28 +8,31 @@ import (
 	"runtime/debug"
 	"strconv"
 	"time"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 
+	"raftrig/internal/system/lanethread"
 	"raftrig/record"
 )
 
 // Config describes what to emulate.
 type Config struct {
 	Conditions record.Conditions
-	// Sites are numbered from 1. There are none if only syncs are delayed.
+	// Sites are numbered from 1. They have no hosts if only syncs are delayed.
 	Sites []Site
 	// Dir receives the socket that Attach and Read connect to; empty for none.
 	Dir string
 }
 
 // Site is a group of hosts without delay between them.
-type Site struct {
-	// Port is the network device at which the site's frames arrive.
+type Site []Host
+
+// Host is a network namespace behind a pair of veth devices.
+type Host struct {
+	// Port is the device at which the host's frames arrive.
 	Port string
-	// Hosts are the Ethernet addresses behind it.
-	Hosts [][6]byte
+	// Address is the host's Ethernet address.
+	Address [6]byte
 }
 
 // instant is a time in nanoseconds on the monotonic clock.
@@ -42,21 +45,20 @@ var epoch = time.Now()
 
 func now() instant { return int64(time.Since(epoch)) }
 
-// maxLead bounds how much earlier than needed the emulator asks to be woken.
-const maxLead = 100 * time.Microsecond
-
 type emulator struct {
 	network *network
 	disks   *disks
+	alarm   *alarm
 	audit   *audit
-	// lead follows the median time that this host takes to wake a sleeper.
-	lead int64
+	thread  lanethread.Thread
+	polled  []unix.PollFd
 }
 
-// Serve emulates until a port is gone. The calling thread must be locked and in the namespace
+// Serve emulates until the process is killed. The calling thread must be locked and in the namespace
 // of the ports. It prints a line that starts with "ready" when frames pass.
 func Serve(c Config, stdout io.Writer) error {
 	configureRuntime(c.Conditions)
+	lanethread.AllowMoves()
 	realTime := raisePriority()
 	e, err := newEmulator(c)
 	if err != nil {
@@ -64,66 +66,55 @@ func Serve(c Config, stdout io.Writer) error {
 	}
 	e.audit.realTime.Store(realTime)
 	fmt.Fprintf(stdout, "ready: %v, real-time priority %v\n", c.Conditions, realTime)
-	return e.loop()
+	e.thread = lanethread.Current()
+	for err == nil {
+		err = e.step()
+	}
+	return err
 }
 
 func newEmulator(c Config) (e *emulator, err error) {
 	e = &emulator{audit: new(audit)}
-	if e.network, err = newNetwork(c, e.audit); err == nil {
-		e.disks, err = newDisks(c.Conditions, e.audit)
+	if e.alarm, err = newAlarm(); err != nil {
+		return nil, err
 	}
-	if err == nil && c.Dir != "" {
+	if e.network, err = newNetwork(c, e.audit); err != nil {
+		return nil, err
+	}
+	e.disks = newDisks(c.Conditions, e.audit, e.alarm)
+	if c.Dir != "" {
 		err = e.listen(c.Dir)
 	}
 	return e, err
 }
 
-func (e *emulator) loop() error {
-	var polled []unix.PollFd
-	for {
-		e.network.receive()
-		next := min(e.network.send(e.lead), e.disks.release(e.lead))
-		polled = e.disks.pollFds(polled[:0])
-		forDisks := len(polled)
-		// Arrivals are stamped by the kernel, so they need not wake the emulator if it will
-		// wake in time for them anyway.
-		if next-now() > e.network.patience {
-			polled = e.network.pollFds(polled)
-		}
-		if err := e.sleep(polled, next); err != nil {
-			return err
-		}
-		e.disks.receive(polled[:forDisks])
-		for _, p := range polled[forDisks:] {
-			if p.Revents&unix.POLLERR != 0 {
-				return errPortGone
-			}
-		}
+// step is one turn of the loop. It passes on what is due, and sleeps until there is more to do.
+func (e *emulator) step() error {
+	lead := e.alarm.lead.Load()
+	e.disks.takeEvents()
+	e.network.receive()
+	if e.network.send(lead) {
+		e.network.receive() // TCP often acknowledges during the delivery
 	}
-}
+	e.disks.release(lead)
+	next := e.alarm.plan(e.network.next(), e.disks)
 
-// sleep waits for a descriptor or until an instant.
-func (e *emulator) sleep(polled []unix.PollFd, until instant) error {
-	var timeout *unix.Timespec
-	wake := until - e.lead
-	wait := max(0, wake-now())
-	if until != never {
-		t := unix.NsecToTimespec(wait)
-		timeout = &t
+	e.polled = e.disks.pollFds(append(e.polled[:0], e.alarm.pollFd()))
+	firstPort, at := len(e.polled), now()
+	// Arrivals are stamped by the kernel, so they need not wake the emulator if it will
+	// wake in time for them anyway.
+	if next-at > e.network.patience {
+		e.polled = e.network.pollFds(e.polled)
 	}
-	// A raw call keeps the Go runtime's monitor thread asleep, which would otherwise wake up
-	// as often as the emulator does.
-	n, _, errno := unix.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(&polled[0])), uintptr(len(polled)), uintptr(unsafe.Pointer(timeout)), 0, 0, 0)
-	switch {
-	case errno == unix.EINTR:
-	case errno != 0:
-		return os.NewSyscallError("ppoll", errno)
-	case n > 0 || wait == 0:
-	case now()-wake > e.lead:
-		e.lead = min(e.lead+500, int64(maxLead))
-	default:
-		e.lead = max(e.lead-500, 0)
+	if next-lead-at > lanethread.YieldTime {
+		e.thread.Idle(at)
 	}
+	e.thread.Tick(at)
+	if err := e.alarm.sleep(e.polled, next); err != nil {
+		return err
+	}
+	e.disks.receive(e.polled[1:firstPort])
+	e.network.clearErrors(e.polled[firstPort:])
 	return nil
 }
 

@@ -1,137 +1,17 @@
 package emulator
 
 import (
-	"encoding/binary"
+	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
-	"runtime"
-	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
-	"raftrig/internal/system/capability"
 	"raftrig/record"
 )
-
-// bench is an emulator between three sites, in a network namespace that ends with the test.
-// The test holds the far end of each site's port, and so has the kernel's time of arrival.
-type bench struct {
-	testing.TB
-	*emulator
-	dir   string
-	hosts []*port
-}
-
-func address(site int) [6]byte { return [6]byte{2, 0, 0, 0, 0, byte(site)} }
-
-// onThread runs f on a thread that ends with it.
-func onThread(f func() error) <-chan error {
-	done := make(chan error, 1)
-	go func() { runtime.LockOSThread(); done <- f() }()
-	return done
-}
-
-func newBench(tb testing.TB, c record.Conditions) *bench {
-	capability.Require(tb, capability.Root, capability.Network)
-	b := &bench{TB: tb, dir: tb.TempDir()}
-	ip := func(words string) error {
-		if out, err := exec.Command("sh", "-c", "PATH=$PATH:/usr/sbin:/sbin; ip "+words).CombinedOutput(); err != nil {
-			return fmt.Errorf("ip %s: %w: %s", words, err, out)
-		}
-		return nil
-	}
-	ready, end := make(chan struct{}), make(chan struct{})
-	made := onThread(func() (err error) {
-		config := Config{Conditions: c, Dir: b.dir}
-		err = unix.Unshare(unix.CLONE_NEWNET)
-		for site := 1; site <= 3 && err == nil; site++ {
-			var host *port
-			if err = ip(fmt.Sprintf("link add h%d up type veth peer name e%[1]d && ip link set e%[1]d up", site)); err == nil {
-				host, err = openPort(fmt.Sprint("h", site))
-			}
-			b.hosts, config.Sites = append(b.hosts, host), append(config.Sites, Site{fmt.Sprint("e", site), [][6]byte{address(site)}})
-		}
-		if err == nil {
-			b.emulator, err = newEmulator(config)
-		}
-		if err != nil {
-			return err
-		}
-		close(ready)
-		<-end
-		return ip("link del e1")
-	})
-	select {
-	case <-ready:
-	case err := <-made:
-		tb.Fatal(err)
-	}
-	served := onThread(func() error {
-		_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0)
-		return b.loop()
-	})
-	tb.Cleanup(func() {
-		close(end)
-		if err := <-made; err != nil {
-			tb.Fatal(err)
-		}
-		if err := <-served; !errors.Is(err, errPortGone) {
-			tb.Errorf("without its device: %v", err)
-		}
-		for _, p := range slices.Concat(b.hosts, b.network.ports) {
-			_ = unix.Munmap(p.ring)
-			unix.Close(p.fd)
-		}
-	})
-	return b
-}
-
-// send sends count frames that carry their number and the time.
-func (b *bench) send(from, to, first, count int) {
-	destination, sent := address(to), uint64(time.Now().UnixNano())
-	for i := range count {
-		f := make([]byte, 128)
-		copy(f, destination[:])
-		binary.BigEndian.PutUint16(f[12:], unix.ETH_P_IP)
-		binary.BigEndian.PutUint64(f[headerBytes:], uint64(first+i))
-		binary.BigEndian.PutUint64(f[headerBytes+8:], sent)
-		if b.hosts[from-1].queue(f); i == count-1 || b.hosts[from-1].queued == sendBatch {
-			b.hosts[from-1].flush()
-		}
-	}
-}
-
-// poll calls got for each of the test's frames that has arrived at a site.
-func (b *bench) poll(site int, got func(number int, delay time.Duration)) {
-	p := b.hosts[site-1]
-	for f, arrived := p.peek(); f != nil; f, arrived = p.peek() {
-		if binary.BigEndian.Uint16(f[12:]) == unix.ETH_P_IP {
-			got(int(binary.BigEndian.Uint64(f[headerBytes:])), time.Duration(arrived-int64(binary.BigEndian.Uint64(f[headerBytes+8:]))))
-		}
-		p.pop()
-	}
-}
-
-func (b *bench) await(what string, done func() bool) {
-	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			b.Fatalf("no %s: %+v", what, b.account())
-		}
-	}
-}
-
-func (b *bench) account() record.Emulation {
-	r, err := Read(b.dir)
-	if err != nil {
-		b.Fatal(err)
-	}
-	return r.Since(Reading{}, 3)
-}
 
 // Each frame reaches its own site only, in order, and not before that pair's delay.
 func TestFramesAreDelayedByPair(t *testing.T) {
@@ -178,33 +58,76 @@ func TestLinkUse(t *testing.T) {
 // An emulator that gets no CPU must say so, and not count the wait in its ring as delay that
 // was asked for.
 func TestStalledEmulatorAccusesItself(t *testing.T) {
-	capability.Require(t, capability.Root, capability.Network)
-	if err := <-onThread(func() error {
-		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
-			return err
+	b := newIdleBench(newLab(t), record.Conditions{RTTUS: []float64{2e3}})
+	b.send(1, 2, 0, ringFrames+100)
+	time.Sleep(50 * time.Millisecond)
+	for b.network.receive(); b.network.next() != never; b.network.receive() {
+		b.network.send(0)
+	}
+	if a := b.account(); a.Overflowed < 100 || a.PacketError.P50US < 49e3 {
+		t.Errorf("%+v", a)
+	}
+}
+
+// Frames within a site must not fill a ring, and frames between sites reach the right one of a site's hosts.
+func TestSiteOfTwoHosts(t *testing.T) {
+	l := newLab(t)
+	l.sites = []Site{append(l.sites[0], l.sites[1]...), l.sites[2]}
+	b := newIdleBench(l, record.Conditions{RTTUS: []float64{2e3}})
+	b.send(1, 2, 0, ringFrames+100)
+	b.start()
+	for number := range 100 {
+		b.send(3, 1+number%2, number, 1)
+	}
+	total := 0
+	b.await("delivery", func() bool {
+		for host := 1; host <= 2; host++ {
+			b.poll(host, func(number int, _ time.Duration) {
+				if total++; number >= 100 || host != 1+number%2 {
+					t.Fatalf("frame %d reached host %d", number, host)
+				}
+			})
 		}
-		if out, err := exec.Command("sh", "-c", "PATH=$PATH:/usr/sbin:/sbin; ip link add h1 up type veth peer name e1; ip link set e1 up; ip link set lo up").CombinedOutput(); err != nil {
-			return fmt.Errorf("%w: %s", err, out)
+		return total == 100
+	})
+	if a := b.account(); a.Packets != 100 || a.Overflowed != 0 {
+		t.Errorf("%+v", a)
+	}
+}
+
+// A fault that sets a port down loses its frames without making the run INVALID, and frames pass again afterwards.
+func TestPortGoesDownAndUp(t *testing.T) {
+	b := newBench(t, record.Conditions{RTTUS: []float64{2e3}})
+	ctx, stop := context.WithCancel(t.Context())
+	var sending sync.WaitGroup
+	sending.Go(func() {
+		for ; ctx.Err() == nil; time.Sleep(100 * time.Microsecond) {
+			b.send(3, 2, 0, 2)
 		}
-		host, err := openPort("h1")
-		if err != nil {
-			return err
-		}
-		e, err := newEmulator(Config{Conditions: record.Conditions{RTTUS: []float64{2e3}}, Sites: []Site{{"e1", nil}, {"lo", [][6]byte{address(2)}}}})
-		if err != nil {
-			return err
-		}
-		(&bench{hosts: []*port{host}}).send(1, 2, 0, ringFrames+100)
-		time.Sleep(50 * time.Millisecond)
-		for e.network.receive(); e.network.send(0) != never; {
-			e.network.receive()
-		}
-		if a := e.read().Since(Reading{}, 2); a.Overflowed < 100 || a.PacketError.P50US < 49e3 {
-			return fmt.Errorf("%+v", a)
-		}
-		return nil
-	}); err != nil {
-		t.Error(err)
+	})
+	for range 3 {
+		b.ip("link set e2 down && ip link set e2 up")
+	}
+	stop()
+	sending.Wait()
+
+	b.ip("link set e2 down")
+	b.await("loop that sleeps while a port is down", func() bool {
+		before := b.steps.Load()
+		time.Sleep(5 * time.Millisecond)
+		return b.steps.Load() == before
+	})
+	b.ip("link set e2 up")
+	for _, pair := range [][2]int{{1, 2}, {2, 1}} {
+		arrived := false
+		b.await("delivery", func() bool {
+			b.send(pair[0], pair[1], 7, 1)
+			b.poll(pair[1], func(number int, _ time.Duration) { arrived = arrived || number == 7 })
+			return arrived
+		})
+	}
+	if a := b.account(); a.Overflowed != 0 {
+		t.Errorf("%+v", a)
 	}
 }
 
@@ -264,44 +187,5 @@ func TestSlowSyncs(t *testing.T) {
 func TestAbsentEmulator(t *testing.T) {
 	if _, err := Read(t.TempDir()); !errors.Is(err, os.ErrNotExist) || !strings.Contains(err.Error(), "does not answer") {
 		t.Error(err)
-	}
-}
-
-// BenchmarkDelay reports how far one-way delays are from the requested one, by the kernel's
-// clock at the receiver, and the emulator's CPU time per packet. Use -benchtime 3000x.
-//
-// The target is a median error under 50 us or 2% of the delay, and 200,000 packets per second on
-// one core. The emulator is one thread, and shares the host with the sender and the receiver.
-// figures/trials/rig-costs.jsonl has the medians of three runs with -benchtime 2000x. Its delay of 0.5 ms misses
-// the target at 250,000 packets per second.
-func BenchmarkDelay(b *testing.B) {
-	for _, rtt := range []time.Duration{time.Millisecond, 20 * time.Millisecond, 60 * time.Millisecond} {
-		for _, perMS := range []int{1, 20, 250} {
-			b.Run(fmt.Sprintf("rtt=%v/rate=%dk", rtt, perMS), func(b *testing.B) {
-				x := newBench(b, record.Conditions{RTTUS: []float64{float64(rtt.Microseconds())}})
-				errorsUS := make([]float64, 0, b.N*perMS)
-				got := func(_ int, delay time.Duration) { errorsUS = append(errorsUS, float64((delay-rtt/2).Abs())/1e3) }
-				began := time.Now()
-				for i := range b.N {
-					for sent := 0; sent < perMS; sent += 10 {
-						x.send(1, 2, 0, min(10, perMS-sent))
-					}
-					x.poll(2, got)
-					time.Sleep(time.Until(began.Add(time.Duration(i+1) * time.Millisecond)))
-				}
-				took := time.Since(began)
-				x.await("delivery", func() bool {
-					x.poll(2, got)
-					return len(errorsUS)+int(x.account().Overflowed) >= b.N*perMS
-				})
-				slices.Sort(errorsUS)
-				b.ReportMetric(0, "ns/op")
-				b.ReportMetric(float64(len(errorsUS))/took.Seconds(), "packets/s")
-				b.ReportMetric(errorsUS[len(errorsUS)/2], "p50-error-us")
-				b.ReportMetric(errorsUS[len(errorsUS)*99/100], "p99-error-us")
-				b.ReportMetric(x.account().PacketError.P50US, "p50-audit-us")
-				b.ReportMetric(float64(b.N*perMS-len(errorsUS)), "dropped")
-			})
-		}
 	}
 }

@@ -29,6 +29,7 @@ type link struct {
 type frame struct {
 	due  instant
 	next *frame
+	to   *port
 	size int
 	data [maxFrame]byte
 }

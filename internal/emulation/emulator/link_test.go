@@ -85,7 +85,7 @@ func TestOnlyProbesGetTheMeanDelay(t *testing.T) {
 	var exact [2]int
 	for i := range int64(100) {
 		at := i * 30 * millisecond
-		n.hold(&l, []byte{headerBytes + 1: byte(i%2) * probeDSCP << 2}, at)
+		n.hold(&l, nil, []byte{headerBytes + 1: byte(i%2) * probeDSCP << 2}, at)
 		if l.pop().due == at+10*millisecond {
 			exact[i%2]++
 		}

@@ -31,14 +31,3 @@ func (m Monitor) Observe(ctx context.Context) (samples []signals.Sample, missing
 	}
 	return samples, nil
 }
-
-// takeLongest returns each node's longest sync since the last call, including those in progress.
-func (a *audit) takeLongest() (longest [maxNodes]int64) {
-	for i := range longest {
-		if began := a.oldest[i].Load(); began > 0 {
-			longest[i] = now() - began
-		}
-		longest[i] = max(longest[i], a.longestNS[i].Swap(0))
-	}
-	return longest
-}

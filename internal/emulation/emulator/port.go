@@ -2,7 +2,6 @@ package emulator
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"net"
 	"sync/atomic"
@@ -21,10 +20,10 @@ const (
 	sendBatch = 32
 )
 
-var errPortGone = errors.New("a network device of the emulator is gone")
-
 // port is a packet socket on one device.
 type port struct {
+	name string
+	site int
 	fd   int
 	ring []byte
 	head int
@@ -37,12 +36,13 @@ type port struct {
 	}
 }
 
-func openPort(name string) (*port, error) {
+// openPort receives the frames that a socket filter accepts.
+func openPort(name string, filter []unix.SockFilter) (*port, error) {
 	device, err := net.InterfaceByName(name)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	p := new(port)
+	p := &port{name: name}
 	if p.fd, err = unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0); err != nil {
 		return nil, fmt.Errorf("packet socket: %w", err)
 	}
@@ -52,6 +52,7 @@ func openPort(name string) (*port, error) {
 		unix.SetsockoptInt(p.fd, unix.SOL_PACKET, unix.PACKET_VERSION, unix.TPACKET_V2),
 		unix.SetsockoptInt(p.fd, unix.SOL_PACKET, unix.PACKET_IGNORE_OUTGOING, 1),
 		unix.SetsockoptInt(p.fd, unix.SOL_PACKET, unix.PACKET_QDISC_BYPASS, 1),
+		unix.SetsockoptSockFprog(p.fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}),
 		unix.SetsockoptTpacketReq(p.fd, unix.SOL_PACKET, unix.PACKET_RX_RING,
 			&unix.TpacketReq{Block_size: ringBlockBytes, Block_nr: size / ringBlockBytes, Frame_size: ringFrameBytes, Frame_nr: ringFrames}),
 		unix.Bind(p.fd, &unix.SockaddrLinklayer{Protocol: everyProtocol, Ifindex: device.Index}))
@@ -103,6 +104,8 @@ func (p *port) flush() (refused int) {
 		case 0:
 			i += int(n)
 		case unix.EINTR:
+		case unix.ENETDOWN: // the frame is lost, as on a cable that is unplugged
+			i++
 		default:
 			i++
 			refused++
@@ -110,6 +113,12 @@ func (p *port) flush() (refused int) {
 	}
 	p.queued = 0
 	return refused
+}
+
+// isRunning is false from the moment at which the device begins to go down.
+func (p *port) isRunning() bool {
+	request, err := unix.NewIfreq(p.name)
+	return err == nil && unix.IoctlIfreq(p.fd, unix.SIOCGIFFLAGS, request) == nil && request.Uint16()&unix.IFF_RUNNING != 0
 }
 
 // dropped returns the number of frames that found the ring full since the last call.

@@ -20,13 +20,19 @@ const dirEnv = "RAFTRIG_TEST_EMULATOR"
 // The emulator sets its process's priority and never returns, so it gets a copy of the test binary.
 func init() {
 	if dir := os.Getenv(dirEnv); dir != "" {
-		c, err := conditions.Parse(os.Getenv, 3)
-		if err == nil {
-			err = emulator.Serve(emulator.Config{Conditions: *c, Dir: dir}, os.Stdout)
-		}
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
+		go serve(dir) // the goroutine of init cannot leave its thread
+		select {}
 	}
+}
+
+func serve(dir string) {
+	runtime.LockOSThread()
+	c, err := conditions.Parse(os.Getenv, 3)
+	if err == nil {
+		err = emulator.Serve(emulator.Config{Conditions: *c, Dir: dir}, os.Stdout)
+	}
+	fmt.Fprintln(os.Stderr, err)
+	os.Exit(1)
 }
 
 // Start serves conditions such as DISK=gp3 in dir, until the test ends.

@@ -50,45 +50,21 @@ func siteOf(c record.Conditions, host inventory.Node) int {
 	return 0
 }
 
-// farEnd is the other end of a site's uplink.
-func farEnd(site int) string { return fmt.Sprint("c", site) }
-
-// bridges returns the script that creates a bridge for each site. Clients without a site get
-// one that is joined to all others. Isolated ports do not forward to each other, so it is no
-// shortcut between sites.
-func (n *Netns) bridges() (script string) {
-	first := min(1, siteOf(n.conditions(), inventory.Node{}))
-	for site := first; site <= n.sites(); site++ {
-		script += fmt.Sprintf("\nip -n %s link add %s up type bridge", n.Net(), bridge(site))
-		if first == 0 && site > 0 {
-			script += fmt.Sprintf(`
-				ip -n %[1]s link add k%[2]d up master %[3]s type veth peer name l%[2]d
-				ip -n %[1]s link set l%[2]d master %[4]s up
-				ip -n %[1]s link set k%[2]d type bridge_slave isolated on
-				ip -n %[1]s link set l%[2]d type bridge_slave isolated on`, n.Net(), site, bridge(0), bridge(site))
-		}
-	}
-	return script
-}
-
-// emulate starts the emulator, with an uplink from each site.
+// emulate starts the emulator.
 func (n *Netns) emulate(ctx context.Context) error {
-	if n.sites() > 1 {
-		script := ""
-		for site := 1; site <= n.sites(); site++ {
-			script += fmt.Sprintf(`
-				ip -n %[1]s link add %[2]s up master %[4]s type veth peer name %[3]s
-				ip -n %[1]s link set %[2]s type bridge_slave isolated on
-				ip -n %[1]s link set %[3]s up`, n.Net(), uplink(site), farEnd(site), bridge(site))
+	sites := make([]emulator.Site, n.sites())
+	for _, h := range Hosts(n.Nodes, n.Clients) {
+		site := siteOf(n.conditions(), h)
+		if len(sites) == 1 || site == 0 {
+			continue // none of its frames pass the emulator
 		}
-		if err := RunScript(ctx, script); err != nil {
-			return err
-		}
-		if err := n.onEachHost(func() error { return emulator.DisableOffload("eth0") }); err != nil {
+		sites[site-1] = append(sites[site-1], emulator.Host{Port: portOf(h.ID), Address: macOf(h)})
+		if err := n.onHost(h, func() error { return emulator.DisableOffload("eth0") }); err != nil {
 			return err
 		}
 	}
-	config, err := json.Marshal(emulatorConfig(n.conditions(), n.sites()))
+	// The emulator listens in its working directory.
+	config, err := json.Marshal(emulator.Config{Conditions: n.conditions(), Sites: sites, Dir: "."})
 	if err != nil {
 		return err
 	}
@@ -112,26 +88,18 @@ func (n *Netns) emulate(ctx context.Context) error {
 
 func (n *Netns) onEachHost(do func() error) error {
 	for _, h := range Hosts(n.Nodes, n.Clients) {
-		if _, err := proc.InNetns(n.Of(h), func() (struct{}, error) { return struct{}{}, do() }); err != nil {
+		if err := n.onHost(h, do); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// emulatorConfig has the emulator listen in its working directory.
-func emulatorConfig(c record.Conditions, sites int) emulator.Config {
-	config := emulator.Config{Conditions: c, Dir: "."}
-	for site := 1; sites > 1 && site <= sites; site++ {
-		s := emulator.Site{Port: farEnd(site)}
-		for _, h := range Hosts(inventory.MaxNodes, inventory.MaxClients) {
-			if siteOf(c, h) == site {
-				s.Hosts = append(s.Hosts, macOf(byte(firstHost+h.ID)))
-			}
-		}
-		config.Sites = append(config.Sites, s)
-	}
-	return config
+func (n *Netns) onHost(h inventory.Node, do func() error) error { return inNetns(n.Of(h), do) }
+
+func inNetns(name string, do func() error) error {
+	_, err := proc.InNetns(name, func() (struct{}, error) { return struct{}{}, do() })
+	return err
 }
 
 // Emulate is the delay router: it applies the emulator.Config in a JSON document to the network of

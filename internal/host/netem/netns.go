@@ -92,7 +92,9 @@ func Hosts(nodes, clients int) []inventory.Node {
 // those of the nodes follow, and those of further clients lie below.
 const firstHost = 10
 
-func macOf(last byte) [6]byte { return [6]byte{0x02, 'r', 'a', 'f', 't', last} }
+func macOf(host inventory.Node) [6]byte {
+	return [6]byte{0x02, 'r', 'a', 'f', 't', byte(firstHost + host.ID)}
+}
 
 // zoneOf is the zone of a host, from 1.
 func zoneOf(id int) int { return max(0, id-1)%netZones + 1 }
@@ -106,8 +108,6 @@ func (n *Netns) RouterHost() *supervisor.Host { return &supervisor.Host{Dir: n.D
 func portOf(id int) string { return "p" + strconv.Itoa(id) }
 
 func uplink(zone int) string { return "u" + strconv.Itoa(zone) }
-
-func bridge(zone int) string { return "z" + strconv.Itoa(zone) }
 
 // RouterNode stands for the delay router where a node is meant.
 var RouterNode = inventory.Node{ID: inventory.RouterID}
@@ -170,9 +170,9 @@ func (n *Netns) Up(ctx context.Context) (up NetnsUp, err error) {
 		}
 	}()
 	// The lines of each namespace are adjacent, so that one process runs them.
-	create, inHosts, inNet := "ip netns add "+n.Net(), "", "\nip -n "+n.Net()+" link set lo up"+n.bridges()
+	create, inHosts := "ip netns add "+n.Net(), ""
 	for _, h := range Hosts(n.Nodes, n.Clients) {
-		mac := macOf(byte(firstHost + h.ID))
+		mac := macOf(h)
 		create += "\nip netns add " + n.Of(h)
 		inHosts += fmt.Sprintf(`
 			ip -n %[1]s link set lo up
@@ -180,9 +180,11 @@ func (n *Netns) Up(ctx context.Context) (up NetnsUp, err error) {
 			ip -n %[1]s addr add %[5]s/24 dev eth0
 			ip -n %[1]s link set eth0 up`,
 			n.Of(h), net.HardwareAddr(mac[:]), portOf(h.ID), n.Net(), h.Addr)
-		inNet += fmt.Sprintf("\nip -n %s link set %s master %s up", n.Net(), portOf(h.ID), bridge(siteOf(n.conditions(), h)))
 	}
-	if err := RunScript(ctx, create+inHosts+inNet); err != nil {
+	if err := RunScript(ctx, create+inHosts); err != nil {
+		return up, err
+	}
+	if err := n.connect(ctx); err != nil {
 		return up, err
 	}
 	if n.Conditions != nil || n.RTT > 0 {
