@@ -15,8 +15,11 @@
 #include <string.h>
 #include <time.h>
 
-constexpr int64_t second = 1'000'000'000, keys = 10'000;
-constexpr int header = 5, command = 8 + 64, proposal = 6 + command;
+constexpr int64_t second = 1'000'000'000;
+constexpr int64_t keys = 10'000;
+constexpr int header = 5;
+constexpr int command = 8 + 64;
+constexpr int proposal = 6 + command;
 
 static int64_t read_clock(clockid_t clock) {
   struct timespec t;

@@ -16,8 +16,15 @@
 #include <sys/prctl.h>
 #include <time.h>
 
-constexpr int max_ports = 8, ring_frames = 8192, frame_bytes = 2048, block_bytes = 1 << 16, batch = 32;
-constexpr long second = 1'000'000'000, max_lead = 100'000, lead_step = 500, never = 1L << 62;
+constexpr int max_ports = 8;
+constexpr int ring_frames = 8192;
+constexpr int frame_bytes = 2048;
+constexpr int block_bytes = 1 << 16;
+constexpr int batch = 32;
+constexpr long second = 1'000'000'000;
+constexpr long max_lead = 100'000;
+constexpr long lead_step = 500;
+constexpr long never = 1L << 62;
 
 // Frames stay in the ring until they are due, because all have the same delay.
 static struct port {
