@@ -269,12 +269,12 @@ func TestNetnsNoDelayToBeHad(t *testing.T) {
 	n := namespaces(t, time.Millisecond)
 	fakeTools(t, map[string]string{
 		"tc": `echo "Error: Specified qdisc kind is unknown." >&2; exit 2`,
-		"ip": `batch=$(cat); line=$(echo "$batch" | grep -n -m1 isolated | cut -d: -f1)
+		"ip": `batch=$(cat); line=$(echo "$batch" | grep -n -m1 bridge_slave | cut -d: -f1)
 			[ -z "$line" ] || { printf 'RTNETLINK answers: Operation not supported\nCommand failed -:%s\n' "$line" >&2; exit 1; }
 			echo "$batch" | REAL "$@"`,
 	})
 	_, err := n.Up(t.Context())
-	if err == nil || !strings.HasSuffix(err.Error(), "isolated on: RTNETLINK answers: Operation not supported") {
+	if err == nil || !strings.HasSuffix(err.Error(), "learning off: RTNETLINK answers: Operation not supported") {
 		t.Fatal(err)
 	}
 	if s := states(t, n); s != "absent absent absent absent" {

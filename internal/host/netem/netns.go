@@ -41,7 +41,7 @@ const (
 //
 //	PREFIX-1, -2 and so on, PREFIX-client   eth0 with the host's address
 //	PREFIX-client2 and so on                the same for further clients
-//	PREFIX-net                              a bridge a zone, and what delays between them
+//	PREFIX-net                              the bridges, and what delays between zones
 //
 // The nodes go round over three zones. The clients are in the zone of node 1, as in
 // a fleet over several zones the client is placed beside the first node.
