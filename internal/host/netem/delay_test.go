@@ -48,7 +48,7 @@ func serve(t *testing.T, d *Delayer, far []int) func() {
 }
 
 func frameTo(last byte, payload uint64) []byte {
-	m := macOf(last)
+	m := macOf(inventory.Node{ID: int(last) - firstHost})
 	f := append(m[:], make([]byte, 8)...)
 	return binary.BigEndian.AppendUint64(f, payload)
 }
