@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -149,11 +148,13 @@ func amongCopies(copies int, p probe) probe {
 		}
 		dir := filepath.Join(w.results(), "copies")
 		defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-		err = os.Mkdir(dir, 0o755)
+		var text strings.Builder // record.Write would take longer than the row
+		started := run.Started.Format(time.RFC3339Nano)
+		err = errors.Join(os.Mkdir(dir, 0o755), record.Print(&text, run))
 		for i := 0; i < copies && err == nil; i++ {
 			run.Started = run.Started.Add(-time.Minute)
-			var text bytes.Buffer // record.Write would sync each
-			err = errors.Join(record.Print(&text, run), os.WriteFile(filepath.Join(dir, record.FileName(run)+".json"), text.Bytes(), 0o644))
+			moved := strings.Replace(text.String(), started, run.Started.Format(time.RFC3339Nano), 1)
+			err = os.WriteFile(filepath.Join(dir, record.FileName(run)+".json"), []byte(moved), 0o644)
 		}
 		if err != nil {
 			return s, err

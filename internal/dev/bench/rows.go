@@ -61,18 +61,20 @@ func loads() []Row {
 			return throughput(subject + " " + input), throughput(baseline + " " + input).named(name)
 		}
 	}
-	values := pair{"SIZE=3k", "SIZE=1MiB THREADS=16"}
+	// The nodes' heaps fill for longer with these, and a page's first touch can be slow in a virtual machine.
+	const filled = "WARM_JIT=1 MEASURE=2s FRONTEND="
+	values := pair{"SIZE=3k WARMUP=4s", "SIZE=1MiB THREADS=16 WARMUP=8s"}
 	bytes := map[string]int{values[0]: 3 << 10, values[1]: 1 << 20}
 	return slices.Concat(
 		both("values", values, func(input string) (probe, probe) {
-			return throughput(client + common + " " + input), sockets(bytes[input])
+			return throughput(client + filled + "common " + input), sockets(bytes[input])
 		}),
 		both("stored", values, func(input string) (probe, probe) {
-			return throughput(client + common + " " + input), storingSockets(bytes[input])
+			return throughput(client + filled + "common " + input), storingSockets(bytes[input])
 		}),
-		both("native", values, beside("the common front end", client+"FRONTEND=native"+warm, client+common)),
-		both("hashiraft", values, beside("etcdraft", "raftrig hashiraft client "+common, client+common)),
-		both("dragonboat", values, beside("etcdraft", "raftrig dragonboat client "+common, client+common)),
+		both("native", values, beside("the common front end", client+filled+"native", client+filled+"common")),
+		both("hashiraft", values, beside("etcdraft", "raftrig hashiraft client "+filled+"common", client+filled+"common")),
+		both("dragonboat", values, beside("etcdraft", "raftrig dragonboat client "+filled+"common", client+filled+"common")),
 		both("reads", pair{"SIZE=300 KEYS=1000", "SIZE=1MiB KEYS=32 THREADS=16"},
 			beside("writes", client+common+" PRELOAD=1 READS=1", client+common)),
 		both("connections", pair{"30", "5000"}, func(n string) (probe, probe) {

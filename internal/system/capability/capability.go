@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"sync"
 	"syscall"
 )
 
@@ -42,12 +43,30 @@ func (u User) can(script string, args ...string) bool {
 	return cmd.Run() == nil
 }
 
+// aloneProbe identifies a call of canAlone.
+type aloneProbe struct {
+	user         User
+	script, path string
+}
+
+// passedAlone has the probes that have succeeded. Most needs begin with the same ones.
+var passedAlone sync.Map
+
 // canAlone is can in namespaces that end with the script, and leave the host as it was.
 func (u User) canAlone(script string) bool {
-	if u.isRoot() {
-		return u.can(`unshare --net --mount sh -ec "$0"`, script)
+	probe := aloneProbe{u, script, os.Getenv("PATH")}
+	if _, passed := passedAlone.Load(probe); passed {
+		return true
 	}
-	return u.can(`unshare --map-root-user --net --mount sh -ec "$0"`, script)
+	unshare := `unshare --map-root-user --net --mount sh -ec "$0"`
+	if u.isRoot() {
+		unshare = `unshare --net --mount sh -ec "$0"`
+	}
+	passed := u.can(unshare, script)
+	if passed {
+		passedAlone.Store(probe, nil)
+	}
+	return passed
 }
 
 // Need returns what the user lacks and how to get it, or "".
