@@ -293,7 +293,7 @@ type RTT struct {
 }
 
 // RTTPair is what one node measured of another: percentiles by nearest rank, of N replies.
-// The first reply is left out, for addresses are resolved for it.
+// The first replies are left out, because addresses are resolved for them.
 type RTTPair struct {
 	From     int     `json:"from"`
 	To       int     `json:"to"`

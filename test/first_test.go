@@ -67,7 +67,7 @@ func TestFirstCommand(t *testing.T) {
 		"faults":     {args: "faults,PRODUCTS=hashiraft,REPEATS=1,RATE=100,FAULTS=0s kill follower for 100ms" + brief, nodes: 3, want: "^kill follower for 100ms"},
 		"calm":       {args: "calm" + endless, ending: ctrlC, idle: true},
 		"power":      {args: "power,PRODUCTS=hashiraft", ending: killed, idle: true},
-		"node-rtt":   {args: "node-rtt", nodes: 3, want: "^ping from node 3 to node 2"},
+		"node-rtt":   {args: "node-rtt", nodes: 3, want: "^pinging between 3 nodes"},
 		"clean":      {args: "hashiraft.clean", want: "^node 1 not running"},
 
 		"ab":              {args: "hashiraft.ab,B=-max-append 64,MODE=open,RATE=100" + endless, ending: killed},

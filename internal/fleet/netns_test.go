@@ -25,7 +25,7 @@ import (
 
 // namespaces gives a fleet of namespaces, not up yet, of which nothing stays,
 // or skips the test.
-func namespaces(t *testing.T, rtt time.Duration) *netem.Netns {
+func namespaces(t testing.TB, rtt time.Duration) *netem.Netns {
 	t.Helper()
 	capability.Require(t, capability.Root, capability.Network)
 	n := &netem.Netns{Nodes: 3, Prefix: "t" + strconv.Itoa(os.Getpid()) + "x" + strconv.FormatUint(uint64(time.Now().UnixNano())%1e6, 36), RTT: rtt, Dir: t.TempDir()}
@@ -44,7 +44,7 @@ func namespaces(t *testing.T, rtt time.Duration) *netem.Netns {
 	return n
 }
 
-func mustUp(t *testing.T, n *netem.Netns) netem.NetnsUp {
+func mustUp(t testing.TB, n *netem.Netns) netem.NetnsUp {
 	t.Helper()
 	up, err := n.Up(t.Context())
 	if err != nil {

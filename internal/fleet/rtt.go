@@ -20,6 +20,7 @@ import (
 	"raftrig/internal/host/output"
 	"raftrig/internal/host/wire"
 	"raftrig/internal/render"
+	"raftrig/internal/system/parallel"
 	"raftrig/record"
 )
 
@@ -28,10 +29,13 @@ import (
 type RTT record.RTT
 
 const (
-	// pingInterval is what is asked for first, and slowInterval what a user who
-	// is not root may have everywhere.
-	pingInterval = 10 * time.Millisecond
+	// pingInterval is what is asked for first, and slowInterval what a user who is not root may have
+	// everywhere. ping spins during the last 10 ms before a send if a reply has woken it there, so
+	// a short interval would keep the hosts busy.
+	pingInterval = 30 * time.Millisecond
 	slowInterval = 200 * time.Millisecond
+	// leadIn replies of each pair are left out: addresses are resolved for the first, and other pairs still start.
+	leadIn = 10
 	// maxPings bounds a measurement of one pair.
 	maxPings = 100000
 )
@@ -39,9 +43,11 @@ const (
 // errInterval is ping's refusal of a short interval.
 var errInterval = errors.New("ping allows no such interval")
 
-// MeasureRTT pings from each node to each other, one pair after the other, so
-// that they do not disturb each other. pings is how many replies are wanted, 1
-// to 100000; progress gets a line a pair. A pair that cannot be measured is
+// MeasureRTT pings from each node to each other. All pairs are measured during the same period,
+// each so sparsely that a host seldom handles two pings at once. The time therefore depends neither on
+// the number of nodes nor, beyond one round trip, on their distance.
+//
+// pings is how many replies are wanted, 1 to 100000. A pair that cannot be measured is
 // named in the error, and the others are kept.
 func (f *Fleet) MeasureRTT(ctx context.Context, pings int, progress io.Writer) (*RTT, error) {
 	if pings < 1 || pings > maxPings {
@@ -58,31 +64,42 @@ func (f *Fleet) MeasureRTT(ctx context.Context, pings int, progress io.Writer) (
 
 func (f *Fleet) measureRTT(ctx context.Context, pings int, interval time.Duration, progress io.Writer) (*RTT, error) {
 	m := &RTT{At: time.Now().UTC().Truncate(time.Second), IntervalMS: float64(interval) / 1e6}
-	var errs []error
+	type pair struct{ from, to inventory.Node }
+	var pairs []pair
 	for _, from := range f.Nodes {
 		for _, to := range f.Nodes {
-			if from.ID == to.ID {
-				continue
+			if from.ID != to.ID {
+				pairs = append(pairs, pair{from, to})
 			}
-			fmt.Fprintf(progress, "ping from node %d to node %d\n", from.ID, to.ID)
-			samples, lost, err := f.ping(ctx, from, to, pings, interval)
-			switch {
-			case errors.Is(err, errInterval) || ctx.Err() != nil:
-				return m, errors.Join(append(errs, err)...)
-			case err != nil:
-				errs = append(errs, &NodeError{from.ID, err})
-			default:
-				m.Pairs = append(m.Pairs, pairOf(from, to, samples, lost))
-			}
+		}
+	}
+	fmt.Fprintf(progress, "pinging between %d nodes for %.0f s\n", len(f.Nodes), (time.Duration(leadIn+pings) * interval).Seconds())
+	ctx, refuse := context.WithCancelCause(ctx)
+	defer refuse(nil)
+	measured, errs := parallel.Try(pairs, func(p pair) (record.RTTPair, error) {
+		samples, lost, err := f.ping(ctx, p.from, p.to, pings, interval)
+		if errors.Is(err, errInterval) {
+			refuse(err)
+		}
+		return pairOf(p.from, p.to, samples, lost), err
+	})
+	if ctx.Err() != nil { // the pings that it has ended are incomplete
+		return m, context.Cause(ctx)
+	}
+	for i, err := range errs {
+		if err != nil {
+			errs[i] = &NodeError{pairs[i].from.ID, err}
+		} else {
+			m.Pairs = append(m.Pairs, measured[i])
 		}
 	}
 	return m, errors.Join(errs...)
 }
 
 // ping gives the round trips from one node to another in microseconds, without
-// the first, and how many of the others were lost.
+// the lead-in, and how many of the others were lost.
 func (f *Fleet) ping(ctx context.Context, from, to inventory.Node, pings int, interval time.Duration) (samples []float64, lost int, err error) {
-	count := pings + 1
+	count := leadIn + pings
 	argv := []string{"ping", "-n", "-c", strconv.Itoa(count), "-i", strconv.FormatFloat(interval.Seconds(), 'f', -1, 64), "-W", "2"}
 	if _, err := netip.ParseAddr(from.Private); err == nil {
 		argv = append(argv, "-I", from.Private)
@@ -107,10 +124,10 @@ func (f *Fleet) ping(ctx context.Context, from, to inventory.Node, pings int, in
 	}
 	samples, sent := parsePing(out.Bytes())
 	sent = cmp.Or(sent, count)
-	if len(samples) == 0 {
-		return nil, 0, fmt.Errorf("ping to node %d: none of %d answered: do the nodes reach each other?", to.ID, sent)
+	if len(samples) <= leadIn {
+		return nil, 0, fmt.Errorf("ping to node %d: %d of %d answered: do the nodes reach each other?", to.ID, len(samples), sent)
 	}
-	return samples[1:], max(0, sent-len(samples)), nil
+	return samples[leadIn:], max(0, sent-len(samples)), nil
 }
 
 var (
@@ -177,7 +194,7 @@ func (m *RTT) Write(w io.Writer, nodes []inventory.Node) error {
 		rows[0] = append(rows[0], title(from))
 		rows = append(rows, row)
 	}
-	line := fmt.Sprintf("a ping every %g ms, one pair after the other, the first reply left out", m.IntervalMS)
+	line := fmt.Sprintf("a ping every %g ms for each pair, without the first %d replies", m.IntervalMS, leadIn)
 	if len(m.Pairs) > 0 {
 		p := slices.MaxFunc(m.Pairs, func(a, b record.RTTPair) int { return cmp.Compare(a.P50US, b.P50US) })
 		line += fmt.Sprintf("; worst: node %d to node %d, p50 %.0f us", p.From, p.To, p.P50US)

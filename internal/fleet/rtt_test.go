@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -101,7 +102,7 @@ from \ to        node 1 use1-az4           node 2
 node 1 use1-az4  -                         380/391/390/520 (200, 0)
 node 2           381/400/395/530 (199, 1)  -
 
-a ping every 10 ms, one pair after the other, the first reply left out; worst: node 2 to node 1, p50 395 us
+a ping every 10 ms for each pair, without the first 10 replies; worst: node 2 to node 1, p50 395 us
 `
 	if b.String() != want {
 		t.Errorf("got\n%swant\n%s", b.String(), want)
@@ -125,7 +126,7 @@ func TestRTTAtHome(t *testing.T) {
 			t.Errorf("%+v", p)
 		}
 	}
-	if strings.Count(progress.String(), "\n") < 6 {
+	if !strings.Contains(progress.String(), "between 3 nodes") {
 		t.Errorf("%q", progress.String())
 	}
 	if _, err := f.MeasureRTT(t.Context(), 0, io.Discard); err == nil {
@@ -150,14 +151,17 @@ func fakePing(t *testing.T, script string) *Fleet {
 	return f
 }
 
+// leadInReplies are slow ones, which must not count.
+const leadInReplies = `
+for i in 1 2 3 4 5 6 7 8 9 10; do echo "64 bytes from x: icmp_seq=$i ttl=64 time=7 ms"; done`
+
 func TestRTTSlowInterval(t *testing.T) {
-	// Node 3 is the one that refuses: what came before is measured again.
+	// Node 3 is the one that refuses: the others are measured again too.
 	f := fakePing(t, `
-case "$*" in *"-i 0.01 "*"-I 127.0.0.13 "*) echo "ping: cannot flood; minimal interval allowed for user is 200ms" >&2; exit 2;; esac
-test "$LC_ALL" = C || exit 3
-echo "64 bytes from x: icmp_seq=1 ttl=64 time=7 ms"
-echo "64 bytes from x: icmp_seq=2 ttl=64 time=0.5 ms"
-echo "3 packets transmitted"`)
+case "$*" in *"-i 0.03 "*"-I 127.0.0.13 "*) echo "ping: cannot flood; minimal interval allowed for user is 200ms" >&2; exit 2;; esac
+test "$LC_ALL" = C || exit 3`+leadInReplies+`
+echo "64 bytes from x: icmp_seq=11 ttl=64 time=0.5 ms"
+echo "12 packets transmitted"`)
 	m, err := f.MeasureRTT(t.Context(), 2, io.Discard)
 	if err != nil || m.IntervalMS != 200 || len(m.Pairs) != 6 || m.Pairs[0].N != 1 || m.Pairs[0].P50US != 500 || m.Pairs[0].Lost != 1 {
 		t.Fatalf("%+v, %v", m, err)
@@ -167,7 +171,7 @@ echo "3 packets transmitted"`)
 func TestRTTFailures(t *testing.T) {
 	for _, c := range []struct{ name, script, want string }{
 		{"missing", "", "ping is missing: install iputils-ping"},
-		{"no reply", "echo '3 packets transmitted, 0 received'; exit 1", "none of 3 answered"},
+		{"no reply", "echo '3 packets transmitted, 0 received'; exit 1", "0 of 3 answered"},
 		{"refused", "echo 'ping: socket: Operation not permitted' >&2; exit 2", "exit status 2: ping: socket: Operation not permitted"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -179,11 +183,46 @@ func TestRTTFailures(t *testing.T) {
 		})
 	}
 	// One pair that fails does not cost the others.
-	f := fakePing(t, `case "$*" in *127.0.0.12) exit 1;; esac
-echo "64 bytes from x: icmp_seq=1 ttl=64 time=7 ms"
-echo "64 bytes from x: icmp_seq=2 ttl=64 time=0.5 ms"`)
+	f := fakePing(t, `case "$*" in *127.0.0.12) exit 1;; esac`+leadInReplies+`
+echo "64 bytes from x: icmp_seq=11 ttl=64 time=0.5 ms"`)
 	m, err := f.MeasureRTT(t.Context(), 1, io.Discard)
 	if list := NodeErrors(err); len(list) != 2 || list[0].Node != 1 || list[1].Node != 3 || len(m.Pairs) != 4 {
 		t.Fatalf("%+v, %v", m, err)
+	}
+}
+
+// BenchmarkMeasureRTT is node-rtt on seven nodes in namespaces. It also reports by how much the pairs'
+// p50 and p99 exceed the emulated round trip, as the median and the maximum over the pairs. Use -benchtime=1x.
+func BenchmarkMeasureRTT(b *testing.B) {
+	for _, rtt := range []time.Duration{390 * time.Microsecond, 30 * time.Millisecond, 200 * time.Millisecond} {
+		b.Run(rtt.String(), func(b *testing.B) {
+			n := namespaces(b, rtt)
+			n.Nodes = inventory.MaxNodes
+			inv, err := inventory.Parse("env", n.Env(mustUp(b, n).Delay))
+			if err != nil {
+				b.Fatal(err)
+			}
+			f, err := Open(inv, b.TempDir(), "run/p")
+			if err != nil {
+				b.Fatal(err)
+			}
+			excess := map[string][]float64{}
+			for b.Loop() {
+				m, err := f.MeasureRTT(b.Context(), 200, io.Discard)
+				if err != nil {
+					b.Fatal(err)
+				}
+				for _, p := range m.Pairs {
+					if us := float64(rtt.Microseconds()); p.FromZone != p.ToZone {
+						excess["p50"], excess["p99"] = append(excess["p50"], p.P50US-us), append(excess["p99"], p.P99US-us)
+					}
+				}
+			}
+			for name, us := range excess {
+				slices.Sort(us)
+				b.ReportMetric(us[len(us)/2], name+"-median-us")
+				b.ReportMetric(us[len(us)-1], name+"-max-us")
+			}
+		})
 	}
 }

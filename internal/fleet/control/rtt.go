@@ -9,7 +9,7 @@ import (
 	"raftrig/internal/host/inventory"
 )
 
-// pingsPerPair is enough for a median, and takes two seconds.
+// pingsPerPair is enough for a median.
 const pingsPerPair = 200
 
 // MeasureRTT prints the round trips between all nodes. If all were measured, it keeps them in the
