@@ -36,6 +36,9 @@ type Capabilities struct {
 type Safety struct {
 	Inspector Inspector
 	Hasher    Hasher
+	// WritesOfNodes is Inspector.Writes for several nodes, in their order, where that is faster than
+	// one node after another. If it fails, each node is asked alone.
+	WritesOfNodes func(ctx context.Context, nodes []int, first, last uint64) ([]AppliedWrites, error)
 	// ArchiveWrites announces that the Inspector will be asked for the writes from first on, so that
 	// a system which compacts its history during the run can remember them.
 	ArchiveWrites func(first uint64)

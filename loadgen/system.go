@@ -139,6 +139,12 @@ type Inspector interface {
 	Writes(ctx context.Context, node int, first, last uint64) (applied *requests.Set, twice uint64, err error)
 }
 
+// AppliedWrites is what Inspector.Writes returns for one node.
+type AppliedWrites struct {
+	Numbers *requests.Set
+	Twice   uint64
+}
+
 // NodeStatus is what a node says of itself.
 type NodeStatus struct {
 	// Node counts from 1.

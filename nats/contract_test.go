@@ -9,7 +9,7 @@ import (
 
 func TestDeclaresItsCapabilities(t *testing.T) {
 	s := contracttest.Open(t, Product())
-	contracttest.System(t, s, `AnyThread PreVote Inspector Hasher Observe ObservesStatus Survey Ping
+	contracttest.System(t, s, `AnyThread PreVote Inspector Hasher WritesOfNodes Observe ObservesStatus Survey Ping
 		Reconfigurer MemberSetter MaxVoters GroupTransferrer RequestTransfer Reserver`)
 	if can := loadgen.CapabilitiesOf(s); *can.PreVote || can.Membership.MaxVoters != 5 {
 		t.Errorf("PreVote is %v and MaxVoters %d, want false and 5", *can.PreVote, can.Membership.MaxVoters)

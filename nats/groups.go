@@ -79,10 +79,14 @@ func (n streams) config(group int, tags []string, replicas int) map[string]any {
 
 // each calls f for every group, several at once, and begins no call after one has failed.
 func (n streams) each(ctx context.Context, f func(group int) error) error {
+	return n.eachUpTo(ctx, streamsAtOnce, f)
+}
+
+func (n streams) eachUpTo(ctx context.Context, atOnce int, f func(group int) error) error {
 	if !n.grouped() {
 		return f(0)
 	}
-	return parallel.Bounded(int(n), streamsAtOnce, func(group int) error {
+	return parallel.Bounded(int(n), atOnce, func(group int) error {
 		if err := context.Cause(ctx); err != nil {
 			return err
 		}

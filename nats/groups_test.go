@@ -158,6 +158,13 @@ func TestManyStreams(t *testing.T) {
 		if g.Count == 0 {
 			t.Errorf("group %d has no write", group)
 		}
+		c.Eventually("no consumer is left", func() error {
+			var says struct{ Consumers []string }
+			if err := s.ask(t.Context(), s.addrs[0], "$JS.API.CONSUMER.NAMES."+all.name(group), nil, &says); err != nil || len(says.Consumers) > 0 {
+				return fmt.Errorf("%v, %v", says.Consumers, err)
+			}
+			return nil
+		})
 	}
 	c.Must(s.ask(t.Context(), s.addrs[0], "$JS.API.STREAM.MSG.DELETE."+all.name(3), map[string]int{"seq": 2}, new(struct{})))
 	expect(1, "lacks 1 of ", "verify", "-record", path, "-wait", "60s")

@@ -179,7 +179,7 @@ func (s *system) declare() loadgen.System {
 	return loadgen.Declare(s, loadgen.Capabilities{
 		AnyThread: s.secure == nil,
 		PreVote:   new(false), // its Raft has none, which exempts it from the liveness check of returning followers
-		Safety:    loadgen.Safety{Inspector: s, Hasher: s},
+		Safety:    loadgen.Safety{Inspector: s, Hasher: s, WritesOfNodes: s.WritesOfNodes},
 		// ObservesStatus keeps Status out of the signals: it counts messages, and Observe Raft entries.
 		Observation: loadgen.Observation{Observe: s.Observe, ObservesStatus: true, Survey: s.observer.Survey, Ping: s.observer.Ping},
 		Membership:  loadgen.Membership{Reconfigurer: s, MemberSetter: s, MaxVoters: maxReplicas},

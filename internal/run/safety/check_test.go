@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -142,6 +143,54 @@ func TestCheck(t *testing.T) {
 			})
 		})
 	}
+}
+
+// What the nodes report together counts for each of them. If that fails, a node's failure does not hide another's loss.
+func TestNodesAreReadTogether(t *testing.T) {
+	for name, tc := range map[string]struct {
+		has  map[int]uint64
+		text string
+		read []string
+	}{
+		"a loss":           {map[int]uint64{1: 110, 2: 108, 3: 110}, "node 2 lacks 1 of 9", []string{"[1 2 3]"}},
+		"and then a fault": {map[int]uint64{1: 110, 2: 108}, "node 2 lacks 1 of 9", []string{"[1 2 3]", "1", "2", "3"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := &tracedWrites{double: &double{last: func(node, _ int) (uint64, error) {
+				if tc.has[node] == 0 {
+					return 0, errors.New("it has gone")
+				}
+				return tc.has[node], nil
+			}}}
+			sys := loadgen.Declare(c, loadgen.Capabilities{Safety: loadgen.Safety{Inspector: c, WritesOfNodes: c.WritesOfNodes}})
+			r := Check(t.Context(), sys, writes(), newRun(), Options{})
+			if r.State != record.Violated || !strings.Contains(r.Text, tc.text) || !slices.Equal(c.read, tc.read) {
+				t.Errorf("%s: %s, after reading %q", name, r.Text, c.read)
+			}
+		})
+	}
+}
+
+type tracedWrites struct {
+	*double
+	read []string
+}
+
+func (c *tracedWrites) Writes(ctx context.Context, node int, first, last uint64) (*requests.Set, uint64, error) {
+	c.read = append(c.read, fmt.Sprint(node))
+	return c.double.Writes(ctx, node, first, last)
+}
+
+func (c *tracedWrites) WritesOfNodes(ctx context.Context, nodes []int, first, last uint64) (all []loadgen.AppliedWrites, _ error) {
+	c.read = append(c.read, fmt.Sprint(nodes))
+	for _, node := range nodes {
+		numbers, twice, err := c.double.Writes(ctx, node, first, last)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, loadgen.AppliedWrites{Numbers: numbers, Twice: twice})
+	}
+	return all, nil
 }
 
 // After node 3 has replaced node 2, it is checked, and node 2 is not missed.

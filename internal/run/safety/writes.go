@@ -98,11 +98,11 @@ func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m 
 		announce(c.run.Knobs.Workload, h.Keys)
 	}
 	var wrong, codes []string
-	compacted := 0
+	compacted, writesOf := 0, c.readAhead(ctx, insp, m)
 	inspect := func(n loadgen.NodeStatus) error {
-		ctx, cancel := context.WithTimeout(ctx, inspectTimeout+time.Duration(acked)*readTime+time.Duration(len(n.Groups))*groupTime)
+		ctx, cancel := context.WithTimeout(ctx, inspectLimit(acked, len(n.Groups)))
 		defer cancel()
-		applied, twice, err := insp.Writes(ctx, n.Node, h.First+1, h.Last)
+		applied, twice, err := writesOf(ctx, n.Node, h.First+1, h.Last)
 		if errors.Is(err, ErrCompacted) {
 			compacted++
 			return c.readFinalValues(ctx, insp, n.Node, m.leader.Applied, keys, began)
@@ -162,6 +162,34 @@ func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m 
 		f.writes = notChecked("no write was acknowledged")
 	}
 	return nil
+}
+
+// inspectLimit is how long reading so many writes from so many Raft groups may take.
+func inspectLimit(writes, groups int) time.Duration {
+	return inspectTimeout + time.Duration(writes)*readTime + time.Duration(groups)*groupTime
+}
+
+// writesReader is Inspector.Writes.
+type writesReader func(ctx context.Context, node int, first, last uint64) (*requests.Set, uint64, error)
+
+// readAhead reads the run's writes from all nodes together, if the product can, and returns a function
+// that has the results. Otherwise that function asks its node, so that a node which fails or hangs
+// does not hide what the others lack.
+func (c *checker) readAhead(ctx context.Context, insp loadgen.Inspector, m members) writesReader {
+	together, nodes := c.can.Safety.WritesOfNodes, cluster.Numbers(m.current)
+	if together == nil || len(nodes) < max(2, len(m.all)) {
+		return insp.Writes
+	}
+	ctx, cancel := context.WithTimeout(ctx, inspectLimit(len(nodes)*c.h.Acked.Len(), len(m.leader.Groups)))
+	defer cancel()
+	all, err := together(ctx, nodes, c.h.First+1, c.h.Last)
+	if err != nil {
+		return insp.Writes
+	}
+	return func(_ context.Context, node int, _, _ uint64) (*requests.Set, uint64, error) {
+		applied := all[slices.Index(nodes, node)]
+		return applied.Numbers, applied.Twice, nil
+	}
 }
 
 // count returns how many of the writes are not in except, which may be nil, and the first.
