@@ -96,6 +96,9 @@ func (p *protocol) encode(msg []byte, id uint32, op loadgen.Operation) []byte {
 		msg, command = appendProposal(msg, id, kv.KeySize, p.read, false)
 	} else {
 		msg, command = appendProposal(msg, id, kv.KeySize+p.w.SizeOf(op.Number), 0, op.Timed)
+		if p.w.WarmupWrites {
+			op.Key |= kv.WarmupBit
+		}
 	}
 	binary.LittleEndian.PutUint64(command, op.Key)
 	if value := kv.Value(command); len(value) >= loadgen.NumberLen {

@@ -137,7 +137,7 @@ func (c *remote) Status(ctx context.Context) []loadgen.NodeStatus {
 		}
 		n.Apply = record.ApplyCost{Writes: r.ApplyWrites, CPUS: time.Duration(r.ApplyCpuNs).Seconds()}
 		if j := r.Jit; j != nil {
-			n.JIT = &loadgen.JITStatus{Optimizing: j.Optimizing, CompileMS: j.CompileMs, RunnableMS: j.RunnableMs}
+			n.JIT = &loadgen.JITStatus{Optimizing: j.Optimizing, CompileMS: j.CompileMs, RunnableMS: j.RunnableMs, WarmupWrites: j.WarmupWrites}
 		}
 		for _, id := range r.Voters {
 			n.Voters = append(n.Voters, int(id))

@@ -159,6 +159,9 @@ type Wiring struct {
 	// Foreign says that the cluster is somebody else's: runs have to write to the
 	// same few places each time.
 	Foreign bool
+	// WarmupWrites asks the client to mark its writes as those of a JIT warm-up. It is set only if
+	// every node has reported [JITStatus.WarmupWrites].
+	WarmupWrites bool
 	// Clock is the lane's clock. A completion's time is read from it right
 	// after the read that delivered the reply.
 	Clock Clock

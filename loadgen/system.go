@@ -217,6 +217,8 @@ type JITStatus struct {
 	// RunnableMS is how long the compiler's threads have run or waited for a CPU, which includes
 	// unfinished compilations. It is 0 if the kernel does not report it.
 	RunnableMS uint64
+	// WarmupWrites reports that the node spares the writes of a JIT warm-up most of APPLY.
+	WarmupWrites bool
 }
 
 // AskNodes asks all nodes at once: node i is at addrs[i-1]. An error, also that it is

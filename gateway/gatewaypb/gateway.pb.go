@@ -944,10 +944,13 @@ func (x *GroupStatus) GetDigest() string {
 
 // Jit has the counters of a JIT compiler since its process started: loadgen.JITStatus.
 type Jit struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Optimizing    bool                   `protobuf:"varint,1,opt,name=optimizing,proto3" json:"optimizing,omitempty"`
-	CompileMs     uint64                 `protobuf:"varint,2,opt,name=compile_ms,json=compileMs,proto3" json:"compile_ms,omitempty"`
-	RunnableMs    uint64                 `protobuf:"varint,3,opt,name=runnable_ms,json=runnableMs,proto3" json:"runnable_ms,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Optimizing bool                   `protobuf:"varint,1,opt,name=optimizing,proto3" json:"optimizing,omitempty"`
+	CompileMs  uint64                 `protobuf:"varint,2,opt,name=compile_ms,json=compileMs,proto3" json:"compile_ms,omitempty"`
+	RunnableMs uint64                 `protobuf:"varint,3,opt,name=runnable_ms,json=runnableMs,proto3" json:"runnable_ms,omitempty"`
+	// The server has a cost per write, and mostly waives it for a write with bit 62 set in its key.
+	// That bit is no part of the key.
+	WarmupWrites  bool `protobuf:"varint,4,opt,name=warmup_writes,json=warmupWrites,proto3" json:"warmup_writes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1001,6 +1004,13 @@ func (x *Jit) GetRunnableMs() uint64 {
 		return x.RunnableMs
 	}
 	return 0
+}
+
+func (x *Jit) GetWarmupWrites() bool {
+	if x != nil {
+		return x.WarmupWrites
+	}
+	return false
 }
 
 type ChangeMembersRequest struct {
@@ -1621,7 +1631,7 @@ const file_gateway_proto_rawDesc = "" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\aapplied\x18\x03 \x01(\x04R\aapplied\x12\x14\n" +
 	"\x05count\x18\x04 \x01(\x04R\x05count\x12\x16\n" +
-	"\x06digest\x18\x05 \x01(\tR\x06digest\"e\n" +
+	"\x06digest\x18\x05 \x01(\tR\x06digest\"\x8a\x01\n" +
 	"\x03Jit\x12\x1e\n" +
 	"\n" +
 	"optimizing\x18\x01 \x01(\bR\n" +
@@ -1629,7 +1639,8 @@ const file_gateway_proto_rawDesc = "" +
 	"\n" +
 	"compile_ms\x18\x02 \x01(\x04R\tcompileMs\x12\x1f\n" +
 	"\vrunnable_ms\x18\x03 \x01(\x04R\n" +
-	"runnableMs\"^\n" +
+	"runnableMs\x12#\n" +
+	"\rwarmup_writes\x18\x04 \x01(\bR\fwarmupWrites\"^\n" +
 	"\x14ChangeMembersRequest\x122\n" +
 	"\x06change\x18\x01 \x01(\x0e2\x1a.raftrig.gateway.v1.ChangeR\x06change\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\rR\x04node\"\x17\n" +

@@ -10,6 +10,8 @@ const (
 	KeySize = 8
 	// MaxCommand bounds a command in bytes: a key and a value of 1 MiB.
 	MaxCommand = KeySize + 1<<20
+	// WarmupBit in a key marks a write of the JIT warm-up, for servers that report warmup_writes.
+	WarmupBit = 1 << 62
 )
 
 // Append appends the command that sets key to value to dst.

@@ -49,9 +49,16 @@ func (w jitWarmer) run(ctx context.Context) (record.JIT, error) {
 	}
 	round := roundAfter(0)
 	var errNoRoom error
+	load := func(priming bool) (int64, error) {
+		answered, shortest, err := w.applyRound(ctx, round, priming)
+		if product := w.conn.target.Product; round.Mode == loadgen.Closed && !product.OneRequest && answered > 0 {
+			round.Threads = min(jit.Threads(w.load, shortest), cmp.Or(product.MaxInflight, loadgen.MaxSlots))
+		}
+		return answered, err
+	}
 	result, err := jit.Warmup{
 		Priming: w.primingRequests(),
-		Load:    func(priming bool) (int64, error) { return w.applyRound(ctx, round, priming) },
+		Load:    load,
 		Status:  func() []loadgen.NodeStatus { return w.conn.cluster.Ask(ctx) },
 		Room: func(answered, inLastRound int64) error {
 			planned := closedLoopSpeedUp * float64(inLastRound) * float64(jit.Round+runLength) / float64(jit.Round)
@@ -99,8 +106,8 @@ func (w jitWarmer) primingRequests() int64 {
 	return w.conn.can.PrimingRequests(w.load.MeanSize()) - int64(leader.Count)
 }
 
-// applyRound applies one round of load, and returns how many requests were answered.
-func (w jitWarmer) applyRound(ctx context.Context, round loadgen.Config, priming bool) (int64, error) {
+// applyRound applies one round of load, and returns how many requests were answered, and their shortest latency.
+func (w jitWarmer) applyRound(ctx context.Context, round loadgen.Config, priming bool) (answered int64, shortest time.Duration, _ error) {
 	// After an election, the node that will lead the run must still warm up as the leader.
 	leader, _ := cluster.Leader(w.conn.cluster.Ask(ctx))
 	if leader != w.wantLeader && loadgen.StatusOf(w.leaders.nodes, w.wantLeader).Leads {
@@ -110,20 +117,37 @@ func (w jitWarmer) applyRound(ctx context.Context, round loadgen.Config, priming
 		round = jit.PrimingOf(round, w.primingRequests(), cmp.Or(w.conditions, new(record.Conditions)).BitsPerS)
 	}
 	round.First = firstWrite(time.Now())
-	rig, err := loadgen.New(round, w.conn.dial, loadgen.Options{})
+	dial := func(lane loadgen.Wiring) (loadgen.Client, error) {
+		lane.WarmupWrites = jit.SparesWrites(w.leaders.nodes)
+		return w.conn.dial(lane)
+	}
+	rig, err := loadgen.New(round, dial, loadgen.Options{})
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	defer context.AfterFunc(ctx, rig.Abort)()
 	watch := w.space.watch(ctx, rig.Stop)
 	res, err := rig.Run()
 	if err = cmp.Or(err, watch.end()); err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	if fault := res.Run.Rig.Fault; fault != "" {
-		return 0, errors.New(fault)
+		return 0, 0, errors.New(fault)
 	}
-	return res.Run.Measured.OK, nil
+	return res.Run.Measured.OK, shortestWrite(&res.Run), nil
+}
+
+// shortestWrite returns the shortest latency of a round's writes, or of its reads if it has no writes.
+func shortestWrite(run *record.Run) time.Duration {
+	latency, writes := run.Writes()
+	if writes == 0 {
+		latency = run.Latency
+	}
+	h, err := latency.Decode()
+	if err != nil {
+		return 0
+	}
+	return time.Duration(h.Min())
 }
 
 // awaitLastWrites waits until the leader's count stands still. An overloaded round leaves writes

@@ -29,7 +29,7 @@ const fastStart = "auto -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=0.2 
 
 // library is a product of the checkout, with a root of its own for its nodes and results.
 type library struct {
-	t                  *testing.T
+	t                  testing.TB
 	name, folder, root string
 }
 
@@ -42,7 +42,7 @@ func each(t *testing.T, test func(t *testing.T, name string)) {
 	}
 }
 
-func open(t *testing.T, name string) library {
+func open(t testing.TB, name string) library {
 	t.Helper()
 	short.Skip(t, "a real cluster")
 	checkout, err := filepath.Abs("../..")
@@ -86,7 +86,7 @@ func (l library) survives(options ...string) {
 		l.t.Fatalf("%d records, %v\n%s", len(paths), err, out)
 	}
 	for _, m := range regexp.MustCompile(`(?m)^skipped: (.*)`).FindAllStringSubmatch(out, -1) {
-		l.t.Run("step", func(t *testing.T) { t.Skip(m[1]) })
+		l.t.(*testing.T).Run("step", func(t *testing.T) { t.Skip(m[1]) })
 	}
 	for _, path := range paths {
 		run, err := record.Read(path)

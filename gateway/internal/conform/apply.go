@@ -22,6 +22,9 @@ func (s *session) checkApply(st *stream) error {
 	if cost == 0 {
 		return errNoApply
 	}
+	if err := s.warmUp(st); err != nil {
+		return err
+	}
 	before, err := s.settled()
 	if err != nil {
 		return err
@@ -63,6 +66,26 @@ func (s *session) checkApply(st *stream) error {
 		if err := paid(node, writes); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// warmUp makes writes of a JIT warm-up, if the servers take those. They must set their keys as others
+// do, and the writes that follow them must pay in full.
+func (s *session) warmUp(st *stream) error {
+	if !s.initial.GetJit().GetWarmupWrites() {
+		return nil
+	}
+	commands := s.commands(ApplyWrites)
+	var marked [][]byte
+	for _, c := range commands {
+		marked = append(marked, kv.Append(nil, kv.Key(c)|kv.WarmupBit, kv.Value(c)))
+	}
+	if err := st.write(marked...); err != nil {
+		return err
+	}
+	if err := s.holds(s.leader, commands...); err != nil {
+		return fmt.Errorf("after writes with the bit of a JIT warm-up in their keys: %w", err)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftrig/gateway"
+	pb "raftrig/gateway/gatewaypb"
 	"raftrig/gateway/internal/null"
 	"raftrig/gateway/kv"
 	"raftrig/record"
@@ -31,6 +32,7 @@ func TestApplyRule(t *testing.T) {
 				r.ApplyWrites = late.Swap(r.ApplyWrites)
 			}
 		}},
+		"a warm-up's mark becomes part of the key": {"the bit of a JIT warm-up", func(_ int, r status) { r.Jit = &pb.Jit{WarmupWrites: true} }},
 		"no cost": {"n/a   apply", func(_ int, r status) { delete(r.Settings, record.ApplyUS) }},
 	} {
 		state, cost := kv.New(), kv.NewCost(50*time.Microsecond)

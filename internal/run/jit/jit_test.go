@@ -147,3 +147,35 @@ func TestWithin(t *testing.T) {
 		t.Errorf("%d req/s without any room", c.Rate)
 	}
 }
+
+func TestThreads(t *testing.T) {
+	for _, x := range []struct {
+		threads, size int
+		shortest      time.Duration
+		want          int
+	}{
+		{100, 64, 20 * time.Millisecond, 100}, // it is fast enough
+		{1, 64, 200 * time.Microsecond, 1},
+		{1, 64, 0, 1}, // nothing was answered
+		{100, 64, 600 * time.Millisecond, 600},
+		{1, 64, time.Minute, 2000},
+		{1, 256 << 10, 600 * time.Millisecond, 3},
+	} {
+		if got := Threads(loadgen.Config{Mode: loadgen.Closed, Threads: x.threads, Size: x.size}, x.shortest); got != x.want {
+			t.Errorf("%+v: %d", x, got)
+		}
+	}
+}
+
+// A node that does not know the mark would store the write under another key.
+func TestWritesAreMarkedOnlyIfAllNodesKnowTheMark(t *testing.T) {
+	knows := loadgen.NodeStatus{JIT: &loadgen.JITStatus{WarmupWrites: true}}
+	for _, x := range []struct {
+		other loadgen.NodeStatus
+		want  bool
+	}{{knows, true}, {loadgen.NodeStatus{Err: context.DeadlineExceeded}, true}, {loadgen.NodeStatus{JIT: new(loadgen.JITStatus)}, false}, {loadgen.NodeStatus{}, false}} {
+		if got := SparesWrites([]loadgen.NodeStatus{knows, x.other}); got != x.want {
+			t.Errorf("%+v: %t", x, got)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"raftrig/loadgen"
@@ -21,8 +22,10 @@ const (
 	drain = 30 * time.Second
 	// limit ends the wait for a compiler that never settles.
 	limit = time.Hour
-	// A lighter open loop would need many minutes for minRequests.
+	// A lighter load would need many minutes for minRequests.
 	minRate, minRateBytes = 500, 1 << 20
+	// longestLatency bounds what a closed loop keeps outstanding to reach that rate.
+	longestLatency = 4 * time.Second
 	// primingLimit ends the priming of a cluster that a slow link or disk holds back.
 	primingLimit = 90 * time.Second
 	// Priming keeps at most so many requests and bytes of values outstanding.
@@ -93,9 +96,28 @@ func RoundOf(c loadgen.Config) loadgen.Config {
 	c.Clients, c.Pace, c.History = 0, loadgen.Park, loadgen.NoHistory
 	c.DrainTimeout = max(c.DrainTimeout, drain)
 	if c.Mode == loadgen.Open {
-		c.Rate = max(c.Rate, int64(min(minRate, minRateBytes/(c.MeanSize()+1))))
+		c.Rate = max(c.Rate, int64(lowestRate(c)))
 	}
 	return c
+}
+
+// lowestRate is the rate to which a round of this load is raised.
+func lowestRate(c loadgen.Config) int { return min(minRate, minRateBytes/(c.MeanSize()+1)) }
+
+// Threads returns how many requests a closed loop's round keeps outstanding, so that long round trips
+// or syncs do not hold it below the lowest rate. shortest is the latency of a request that met no
+// queue, which a cluster that is only cold or busy does not raise.
+func Threads(run loadgen.Config, shortest time.Duration) int {
+	// Most requests also wait for the batch before their own.
+	typical := min(2*shortest, longestLatency)
+	return max(run.Threads, int(float64(lowestRate(run))*typical.Seconds()))
+}
+
+// SparesWrites reports whether all nodes take a warm-up's writes without most of APPLY.
+func SparesWrites(nodes []loadgen.NodeStatus) bool {
+	return Present(nodes) && !slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool {
+		return n.Err == nil && (n.JIT == nil || !n.JIT.WarmupWrites)
+	})
 }
 
 // Within lowers the rate of an open loop's round until the log has room for a whole warm-up. The

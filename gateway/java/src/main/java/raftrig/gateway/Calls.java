@@ -155,7 +155,8 @@ final class Calls {
             node.store().cost.report(out);
         }
         Jit.Counters compiler = jit.read();
-        out.message(19, new Encoder().number(1, compiler.optimizing() ? 1 : 0).number(2, compiler.compileMs()).number(3, compiler.runnableMs()));
+        out.message(19, new Encoder().number(1, compiler.optimizing() ? 1 : 0).number(2, compiler.compileMs()).number(3, compiler.runnableMs())
+            .number(4, node.store().cost != null ? 1 : 0));
     }
 
     private int peer(long id) {

@@ -19,6 +19,9 @@ import java.util.zip.CheckedOutputStream;
 public final class Store {
     static final int KEY_BYTES = 8;
     static final int MAX_COMMAND = KEY_BYTES + (1 << 20);
+    /** This bit of a key marks a write of the JIT warm-up. Logs and snapshots keep it, so it is ignored without a cost too. */
+    static final int WARMUP_BIT = 62;
+    private static final long KEY_MASK = ~(1L << WARMUP_BIT);
     /** A snapshot shares the shards, and the next write to one copies it, so that there is no long pause. */
     private static final int SHARD_BITS = 12;
     /** Above this many keys, the entries between snapshots grow in proportion, as with the Go servers. */
@@ -49,7 +52,7 @@ public final class Store {
         long bytes;
 
         void put(byte[] command, long epoch) {
-            long key = Decoder.fixed64(command, 0);
+            long key = Decoder.fixed64(command, 0) & KEY_MASK;
             int i = shardOf(key);
             if (shards[i] == null || shards[i].epoch != epoch) {
                 shards[i] = new Table(shards[i], epoch);
@@ -132,7 +135,7 @@ public final class Store {
     /** Applies the command at an index of the log. The store keeps the array, to which nobody may write again. */
     public void apply(long index, byte[] command) {
         if (cost != null && isCommand(command.length)) {
-            cost.pay(); // without the lock, for which a status or a local read would wait
+            cost.pay(Decoder.fixed64(command, 0)); // without the lock, for which a status or a local read would wait
         }
         update(index, command);
     }
@@ -233,8 +236,8 @@ public final class Store {
 
     /** Returns the last command for a key, or null. */
     synchronized byte[] command(long key) {
-        Table shard = state.shards[shardOf(key)];
-        return shard == null ? null : shard.get(key);
+        Table shard = state.shards[shardOf(key & KEY_MASK)];
+        return shard == null ? null : shard.get(key & KEY_MASK);
     }
 
     /** Sets the commands of the keys, all at the index that it returns. */

@@ -93,6 +93,34 @@ final class StoreTest {
         equal(store(9).status(), store.status());
     }
 
+    private static long paid(Store store) throws Decoder.Malformed {
+        Encoder status = new Encoder();
+        store.cost.report(status);
+        Decoder fields = new Decoder().of(status.array(), 0, status.size());
+        fields.tag();
+        return fields.varint();
+    }
+
+    /** A warm-up's write sets the same key as a measured one, also in a store without a cost. */
+    static void testOnlyWarmupWritesAreSpared() throws Exception {
+        final long warmup = 1L << Store.WARMUP_BIT;
+        Store store = new Store(5000);
+        for (int i = 0; i < 1000; i++) {
+            store.apply(1 + i, command(warmup | i, i));
+        }
+        long before = paid(store);
+        check(before > 0 && before < 500, before + " of 1000 writes of a warm-up have paid");
+        for (int i = 0; i < 5; i++) {
+            store.apply(1001 + i, command(i, 1000 + i));
+        }
+        equal(before + 5, paid(store));
+
+        Store restored = new Store();
+        restored.restore(new ByteArrayInputStream(bytes(store.snapshot())));
+        equal(command(4, 1004), restored.command(4));
+        equal(command(warmup | 5, 5), restored.command(5));
+    }
+
     static void testWriteNumbersAreBounded() {
         WriteNumbers set = new WriteNumbers();
         long chunks = WriteNumbers.MAX_BITMAPS + 1;
