@@ -78,7 +78,7 @@ func (c client) load(ctx context.Context, s Streams, knobs []string) error {
 	if c.options.On(option.DETAILS) {
 		args = append(args, "-full-summary")
 	}
-	args = slices.Concat(args, c.options.Args(option.Expected()...))
+	args = slices.Concat(args, c.options.Args(option.Expected()...), c.options.Args(option.LOCK_TIMEOUT))
 	pull := []string{c.out}
 	if prefix := c.options.Text(option.HDR_OUT); prefix != "" {
 		pull = append(pull, prefix)
@@ -154,7 +154,7 @@ func (c client) diagnose(ctx context.Context, s Streams, addsLoad bool) error {
 	if !addsLoad {
 		return c.run(ctx, s.ToResult(), args)
 	}
-	return c.run(ctx, s.ToResult(), append(args, "-foreign", "-out", c.out), c.out)
+	return c.run(ctx, s.ToResult(), slices.Concat(args, []string{"-foreign", "-out", c.out}, c.options.Args(option.LOCK_TIMEOUT)), c.out)
 }
 
 // listLacking prints what the product and the hosts lack for the kinds of faults in KINDS.

@@ -44,3 +44,11 @@ func (s Streams) announcef(options option.Set, format string, args ...any) {
 	}
 	s.notef("raftrig: %s", text)
 }
+
+// announceWait is announcef for a wait, which a Capture also gets as progress.
+func (s Streams) announceWait(options option.Set, text string) {
+	if s.captured {
+		options = options.With(option.JSON.Is(1))
+	}
+	s.announcef(options, "%s", text)
+}

@@ -3,14 +3,11 @@ package rig
 import (
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
-	"syscall"
-
-	"golang.org/x/sys/unix"
 
 	"raftrig/internal/option"
 	"raftrig/internal/system/exit"
+	"raftrig/internal/system/osfile"
 	"raftrig/internal/system/owned"
 	"raftrig/record"
 )
@@ -32,11 +29,11 @@ func checkPaths(product identity, options option.Set, out string) error {
 	if !makesRuns(command) {
 		return nil
 	}
-	if err := writable(product.fromRoot(out)); err != nil {
+	if err := osfile.CheckWritable(product.fromRoot(out)); err != nil {
 		return option.About(option.OUT, exit.Usagef("OUT=%s: %v: name a folder that you can write to", out, err))
 	}
 	if prefix := options.Text(option.HDR_OUT); prefix != "" {
-		if err := writable(product.fromRoot(filepath.Dir(prefix))); err != nil {
+		if err := osfile.CheckWritable(product.fromRoot(filepath.Dir(prefix))); err != nil {
 			return option.About(option.HDR_OUT, exit.Usagef("HDR_OUT=%s: %v: name a file in a folder that you can write to", prefix, err))
 		}
 		if err := owned.CheckHistograms(product.fromRoot(prefix)); err != nil {
@@ -44,18 +41,4 @@ func checkPaths(product identity, options option.Set, out string) error {
 		}
 	}
 	return nil
-}
-
-// writable says why files could not be created in dir, which need not exist yet. It creates nothing.
-func writable(dir string) error {
-	info, err := os.Stat(dir)
-	switch parent := filepath.Dir(dir); {
-	case errors.Is(err, fs.ErrNotExist) && parent != dir:
-		return writable(parent)
-	case err != nil:
-		return errors.Unwrap(err)
-	case !info.IsDir():
-		return syscall.ENOTDIR
-	}
-	return unix.Access(dir, unix.W_OK|unix.X_OK)
 }

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"raftrig/internal/fleet/control"
+	"raftrig/internal/host/hostlock"
 	"raftrig/internal/host/wire"
 	"raftrig/internal/option"
-	"raftrig/internal/text/hint"
 	"raftrig/rig/internal/describe"
 )
 
@@ -42,7 +42,7 @@ type temporaryCluster struct {
 	// Nodes are its first processes, once all have started.
 	Nodes []string `json:"nodes"`
 	// Owner names the command that has started it.
-	Owner string `json:"owner,omitempty"`
+	Owner hostlock.Holder `json:"holder,omitzero"`
 }
 
 func processName(n wire.Status) string { return fmt.Sprintf("%s %d", n.Host, n.PID) }
@@ -56,7 +56,7 @@ func (t temporaryCluster) has(n wire.Status) bool {
 
 // recordFolders records that a cluster is about to start in these folders.
 func (r *reservation) recordFolders(folders []string) error {
-	r.cluster = temporaryCluster{Folders: folders, Owner: fmt.Sprintf("%s (process %d)", hint.Running(), os.Getpid())}
+	r.cluster = temporaryCluster{Folders: folders, Owner: hostlock.Self("")}
 	return r.save()
 }
 
@@ -126,7 +126,7 @@ func (r reserver) acquire(ctx context.Context, s Streams, waitForOthers bool) (*
 	if err != nil {
 		return nil, err
 	}
-	began := time.Now()
+	began, limit := time.Now(), option.LockLimit(r.options)
 	for attempt := 0; ; attempt++ {
 		hasFile, hasAddresses := held.tryLock()
 		if hasAddresses {
@@ -138,8 +138,18 @@ func (r reserver) acquire(ctx context.Context, s Streams, waitForOthers bool) (*
 			held.release()
 			return nil, ctx.Err()
 		}
+		other := "another run's temporary cluster"
+		if !hasFile {
+			other += r.owner().String()
+		} else if !leaseIsEnding {
+			other += " (of another working directory)"
+		}
+		if limit.Set && time.Since(began) >= limit.Longest {
+			held.release()
+			return nil, limit.Exceeded(other)
+		}
 		if attempt == 0 {
-			s.announcef(r.options, "waiting for another run's temporary cluster to stop")
+			s.announceWait(r.options, "waiting for "+other+" to stop")
 		}
 		time.Sleep(reservePoll)
 	}
@@ -211,18 +221,18 @@ func (r reserver) runningError(node int) error {
 	return RunningError{Product: r.product.name, Node: node, argument: r.product.argument(), owner: r.owner()}
 }
 
-// owner names the running command that has a temporary cluster, or returns "".
-func (r reserver) owner() string {
+// owner returns the running command that has a temporary cluster, if there is one.
+func (r reserver) owner() hostlock.Holders {
 	file, err := os.Open(r.file())
 	if err != nil {
-		return ""
+		return nil
 	}
 	defer file.Close()
 	var cluster temporaryCluster
-	if json.NewDecoder(file).Decode(&cluster) != nil || syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) != syscall.EWOULDBLOCK {
-		return ""
+	if json.NewDecoder(file).Decode(&cluster) != nil || cluster.Owner.PID == "" || syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) != syscall.EWOULDBLOCK {
+		return nil
 	}
-	return cmp.Or(cluster.Owner, "another command")
+	return hostlock.Holders{cluster.Owner}
 }
 
 // removeAbandoned removes a temporary cluster whose command and lease have both ended, as they

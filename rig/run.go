@@ -13,6 +13,7 @@ import (
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/fleet"
+	"raftrig/internal/host/hostlock"
 	"raftrig/internal/option"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/run/clienterror"
@@ -33,6 +34,9 @@ type Config struct {
 	Options map[string]string
 	// Progress is called for each second of the run. It may be nil.
 	Progress func(record.Progress)
+	// Notice gets what delays the load, such as a wait for another run on this host, which
+	// the option LOCK_TIMEOUT limits. It may be nil.
+	Notice func(line string)
 }
 
 // Run builds the product, starts a cluster on empty data, loads it, stops it, and
@@ -68,16 +72,22 @@ func Run(ctx context.Context, cfg Config) (run *record.Run, err error) {
 	if p, err = p.With(option.Set{}.With(options...).RunName(p.uses)...); err != nil {
 		return nil, err
 	}
+	report := func(x record.Progress) {
+		if x.Second != nil && cfg.Progress != nil {
+			cfg.Progress(x)
+		} else if x.Second == nil && cfg.Notice != nil {
+			cfg.Notice(x.Line)
+		}
+	}
+	said := Capture{Progress: report}
+	if err := p.precheckRun(ctx, said.Streams(nil)); err != nil { // before any wait for another run
+		return nil, said.Explain(err)
+	}
 	if err := p.Free(ctx); err != nil {
 		return nil, err
 	}
-	var said Capture
 	err = p.Fresh(ctx, said.Streams(nil), func(p *Product) (err error) {
-		run, _, err = p.Watch(ctx, nil, func(x record.Progress) {
-			if x.Second != nil && cfg.Progress != nil {
-				cfg.Progress(x)
-			}
-		})
+		run, _, err = p.Watch(ctx, nil, report)
 		return err
 	})
 	err = said.Explain(err)
@@ -85,6 +95,17 @@ func Run(ctx context.Context, cfg Config) (run *record.Run, err error) {
 		err = errors.Join(errors.New("safety violation: "+run.Proof.Text), err)
 	}
 	return run, err
+}
+
+// precheckRun refuses a run of the client that would fail on a fresh cluster.
+func (p *Product) precheckRun(ctx context.Context, s Streams) error {
+	if err := p.Supports(ctx); err != nil {
+		return err
+	}
+	if err := p.Precheck(ctx, "client"); err != nil {
+		return err
+	}
+	return p.PrecheckClient(ctx, s, "client", false)
 }
 
 // Free fails if a node of the product is running.
@@ -220,12 +241,12 @@ type RunningError struct {
 
 	argument string
 	// owner is the command that uses the node, if it is part of a temporary cluster.
-	owner string
+	owner hostlock.Holders
 }
 
 func (e RunningError) Error() string {
-	if e.owner != "" {
-		return fmt.Sprintf("node %d of %s is in use by %s, and this command starts a cluster of its own: wait for that command to finish", e.Node, e.Product, e.owner)
+	if e.owner != nil {
+		return fmt.Sprintf("node %d of %s is in use by %s (process %s), and this command starts a cluster of its own: wait for that command to finish", e.Node, e.Product, e.owner[0].Command, e.owner[0].PID)
 	}
 	return fmt.Sprintf("node %d of %s is running, and this command starts a cluster of its own: run raftrig %s stop", e.Node, e.Product, cmp.Or(e.argument, e.Product))
 }

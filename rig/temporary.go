@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 
 	"raftrig/internal/option"
 	"raftrig/internal/system/osfile"
@@ -30,12 +31,18 @@ func (p *Product) OnCluster(ctx context.Context, s Streams, check func(temporary
 	if err := checkServerRequirements(d); err != nil { // before the build
 		return err
 	}
+	checkTemporary := sync.OnceValue(func() error {
+		if err := all.Supports(ctx); err != nil { // before the build, which check may start
+			return err
+		}
+		return check(true)
+	})
 	var held *reservation
 	if mayStartTemporary(d.desc, d.options) {
 		if err := a.build(ctx, s.aside(), "measurer"); err != nil {
 			return err
 		}
-		if held, err = reserveIfNeverStarted(ctx, s.aside(), a.reserver(), a.cluster()); err != nil {
+		if held, err = reserveIfNeverStarted(ctx, s.aside(), a.reserver(), a.cluster(), checkTemporary); err != nil {
 			return err
 		}
 	}
@@ -46,10 +53,7 @@ func (p *Product) OnCluster(ctx context.Context, s Streams, check func(temporary
 		return use(p, s)
 	}
 	defer held.release()
-	if err := all.Supports(ctx); err != nil { // before the build, which check may start
-		return err
-	}
-	if err := check(true); err != nil {
+	if err := checkTemporary(); err != nil {
 		return err
 	}
 	if d.desc.Missing != "" { // the build has said what
@@ -69,9 +73,16 @@ func mayStartTemporary(desc *describe.Description, options option.Set) bool {
 	return desc.Server.Command != nil && !hooksOf(desc).ownsClient()
 }
 
-// reserveIfNeverStarted returns nil if there may be a cluster already.
-func reserveIfNeverStarted(ctx context.Context, s Streams, r reserver, nodes ownCluster) (*reservation, error) {
-	held, err := r.reserve(ctx, s)
+// reserveIfNeverStarted returns nil if there may be a cluster already. beforeWait may refuse the
+// command before it waits for another one's temporary cluster.
+func reserveIfNeverStarted(ctx context.Context, s Streams, r reserver, nodes ownCluster, beforeWait func() error) (*reservation, error) {
+	held, err := r.tryReserve(ctx, s)
+	if held == nil && err == nil {
+		if err := beforeWait(); err != nil {
+			return nil, err
+		}
+		held, err = r.reserve(ctx, s)
+	}
 	if errors.Is(err, os.ErrPermission) && osfile.Exists(filepath.Dir(r.file())) { // the cluster is another user's
 		return nil, nil
 	} else if err != nil {

@@ -61,6 +61,8 @@ var (
 		Help: "number of log lines to print per node; -1 prints all"})
 	DETAILS = Control.boolean(Option{Name: "DETAILS", Commands: on("client", "demo", "calm"),
 		Help: "print a run's full summary on a terminal, as a pipe always gets it"})
+	LOCK_TIMEOUT = Control.duration(Option{Name: "LOCK_TIMEOUT", Commands: with(loading, "diagnose"),
+		Help: "fail if a wait for another run on the host takes longer; 0 never waits, and by default there is no limit"})
 	RECORD = Control.text(Option{Name: "RECORD", Type: Path, Commands: on("verify", "timeline", "submit"),
 		Help: "record file of the run; verify and timeline use the latest by default"})
 	RECORDS = Control.text(Option{Name: "RECORDS", Commands: on("predict"),

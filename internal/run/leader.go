@@ -36,10 +36,7 @@ func (l *leadership) establish(ctx context.Context) (err error) {
 	if l.nodes, err = l.awaitAny(ctx); err != nil {
 		return err
 	}
-	if err := l.checkMayWrite(); err != nil {
-		return err
-	}
-	if err := adoptGroups(l.knobs, loadgen.GroupCount(l.nodes)); err != nil {
+	if err := l.fitKnobs(); err != nil {
 		return err
 	}
 	switch {
@@ -49,6 +46,20 @@ func (l *leadership) establish(ctx context.Context) (err error) {
 		return l.balance(ctx)
 	}
 	return l.transferTo(ctx, l.knobs.Leader)
+}
+
+// fitKnobs refuses knobs that do not suit the nodes, and gives them the number of groups.
+func (l *leadership) fitKnobs() error {
+	if err := l.checkMayWrite(); err != nil {
+		return err
+	}
+	if err := adoptGroups(l.knobs, loadgen.GroupCount(l.nodes)); err != nil {
+		return err
+	}
+	if want, highest := l.knobs.Leader, l.nodes[len(l.nodes)-1].Node; want > highest {
+		return about.Option("LEADER", loadgen.Usagef("LEADER=%d: the cluster has nodes 1 to %d", want, highest))
+	}
+	return nil
 }
 
 // checkMayWrite refuses an existing cluster unless the user has allowed writes to it.
@@ -66,9 +77,6 @@ func (l *leadership) checkMayWrite() error {
 
 // transferTo makes a node the leader of a single Raft group, unless it is down.
 func (l *leadership) transferTo(ctx context.Context, want int) error {
-	if highest := l.nodes[len(l.nodes)-1].Node; want > highest {
-		return about.Option("LEADER", loadgen.Usagef("LEADER=%d: the cluster has nodes 1 to %d", want, highest))
-	}
 	leader := loadgen.Leading(l.nodes).Node
 	if leader == want || loadgen.StatusOf(l.nodes, want).Err != nil {
 		return nil

@@ -34,6 +34,14 @@ func serveMetrics(ctx context.Context, port int, nodeAddr string, mode loadgen.M
 	return server, nil
 }
 
+// checkMetricsPort returns the error that serveMetrics would.
+func checkMetricsPort(ctx context.Context, port int, nodeAddr string, mode loadgen.Mode, console *console) error {
+	var cleanups cleanupStack
+	defer cleanups.run()
+	_, err := serveMetrics(ctx, port, nodeAddr, mode, console, &cleanups)
+	return err
+}
+
 // metricsObserver keeps a server's figures current. The server may be nil.
 func metricsObserver(server *metrics.Server) observer {
 	if server == nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"raftrig/internal/option/knobs"
+	"raftrig/internal/system/osfile"
 	"raftrig/internal/system/owned"
 	"raftrig/internal/text/about"
 	"raftrig/internal/text/redact"
@@ -34,6 +35,20 @@ type output struct {
 	log    *record.HLog // nil without hdrPrefix
 	logged time.Time    // end of the last interval in log
 	err    error        // the first failure, which does not stop the run
+}
+
+// checkOutput refuses the destinations that openOutput would, as far as that is known without creating them.
+func checkOutput(k *knobs.Knobs) error {
+	if err := osfile.CheckWritable(k.Out); err != nil {
+		return about.Option("OUT", fmt.Errorf("OUT=%s: %w: name a folder that you can write to", k.Out, err))
+	}
+	if k.HDROut == "" {
+		return nil
+	}
+	if err := cmp.Or(osfile.CheckWritable(filepath.Dir(k.HDROut)), owned.CheckHistograms(k.HDROut)); err != nil {
+		return about.Option("HDR_OUT", fmt.Errorf("HDR_OUT=%s: %w", k.HDROut, err))
+	}
+	return nil
 }
 
 // openOutput writes to each of the run's destinations, so that a folder that cannot be written or

@@ -7,7 +7,6 @@ import (
 
 	"raftrig/internal/fault"
 	"raftrig/internal/fault/faultrun"
-	"raftrig/internal/host/hostlock"
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/run/target"
@@ -92,7 +91,7 @@ func (p preparer) prepare(ctx context.Context) (*preparedRun, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := orInterrupted(ctx, p.lockHost(ctx)); err != nil {
+	if err := orInterrupted(ctx, p.lockHost(ctx, plan)); err != nil {
 		return nil, err
 	}
 	conn, err := connect(ctx, p.options.Target, plan.hosts)
@@ -162,20 +161,6 @@ func resolveKnobs(ctx context.Context, k *knobs.Knobs, t *target.Target, clients
 		return err
 	}
 	return k.Resolve()
-}
-
-// lockHost waits until no other run on this host would disturb this one.
-func (p preparer) lockHost(ctx context.Context) error {
-	take := hostlock.Take
-	if p.options.Knobs.Untimed && !p.options.Target.OnFleet() { // on a fleet, another run would use the same nodes
-		take = hostlock.TakeUntimed
-	}
-	unlock, err := take(ctx, p.options.LockDir, p.console.noteWait)
-	if err != nil {
-		return err
-	}
-	p.cleanups.add(unlock)
-	return nil
 }
 
 // vetCluster waits for a leader, and refuses a cluster on which the run cannot work.

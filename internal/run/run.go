@@ -15,6 +15,8 @@
 //
 // # Adding a check
 //
+// A check that refuses a run belongs in prepare.go, and also in hostlock.go unless it needs the host to itself.
+//
 // Write a function that takes the record, and call it in check.go after the steps whose results it
 // reads. One that adds a note belongs after judgeValidity, which sets the verdict. If it needs data
 // from the load, give it a type whose method returns an observer, and add that to the instruments in
@@ -27,6 +29,7 @@ import (
 	"errors"
 	"io"
 
+	"raftrig/internal/host/hostlock"
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/run/target"
 	"raftrig/record"
@@ -46,8 +49,9 @@ type Options struct {
 	Clients []string
 	// ProductFlags returns the product's own flags and their values, for the record.
 	ProductFlags func() map[string]string
-	// LockDir is as in package hostlock.
-	LockDir string
+	// LockDir and LockLimit are as in hostlock.Request.
+	LockDir   string
+	LockLimit hostlock.Limit
 	// Stderr receives notes and progress, with JSON as values of record.Progress.
 	Stderr io.Writer
 	JSON   bool

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/host/hostlock"
 	"raftrig/internal/option"
 	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
@@ -46,7 +47,7 @@ func (p *Plan) Execute(ctx context.Context) (render.Result, error) {
 }
 
 // Run makes the remaining runs. A failure ends at most its subject, and is in its Problems.
-// The error is an interruption, a cluster that is in the way, a build that keeps it from resuming, or a failure of the journal.
+// The error is an interruption, a cluster or a run that is in the way, a build that keeps it from resuming, or a failure of the journal.
 func (p *Plan) Run(ctx context.Context) error {
 	if err := p.prepare(ctx); err != nil {
 		return err
@@ -170,6 +171,8 @@ func (p *Plan) session(ctx context.Context, s *Subject, job Job) error {
 		return errors.Join(logged, err)
 	case ctx.Err() != nil || errors.Is(err, engine.ErrInterrupted):
 		return p.interrupted(err)
+	case errors.Is(err, hostlock.ErrBusy): // no subject is to blame, and each would wait as long again
+		return p.endedBy(err, err)
 	case errors.As(err, new(changeError)):
 		p.refuse(s, err)
 	case job.Optional && outstanding && !errors.As(err, new(rig.LeftError)) && !errors.As(err, new(rig.RunningError)):
@@ -289,19 +292,22 @@ func (p *Plan) fail(s *Subject, job Job, err error, goesOn bool) {
 	}
 }
 
-// interrupted returns the error after Ctrl-C. It keeps what the user must still know: a
-// safety violation, and a cluster that cause says was left behind.
-func (p *Plan) interrupted(cause error) error {
-	errs, runs := []error{engine.ErrInterrupted}, 0
+// interrupted returns the error after Ctrl-C.
+func (p *Plan) interrupted(cause error) error { return p.endedBy(engine.ErrInterrupted, cause) }
+
+// endedBy returns the error of a plan that ends early for a reason. It keeps what the user must still
+// know: a safety violation, and a cluster that cause says was left behind.
+func (p *Plan) endedBy(reason, cause error) error {
+	errs, runs := []error{reason}, 0
 	for _, s := range p.Subjects {
 		if runs += len(s.Results); s.violated {
 			errs = append(errs, fmt.Errorf("%s: %w", s.Name, s.cause))
 		}
 	}
 	if p.Journal != nil {
-		errs[0] = fmt.Errorf("%w: run the same command to resume (runs done: %d)", engine.ErrInterrupted, runs)
+		errs[0] = fmt.Errorf("%w: run the same command to resume (runs done: %d)", reason, runs)
 	}
-	if left, ok := errors.AsType[rig.LeftError](cause); ok {
+	if left, ok := errors.AsType[rig.LeftError](cause); ok && !errors.As(reason, new(rig.LeftError)) {
 		errs = append(errs, left)
 	}
 	return errors.Join(errs...)

@@ -47,6 +47,7 @@ func (c *command) diagnose(ctx context.Context, args []string) error {
 	rate := c.flags.String("rate", "50", "with -foreign: the load's `rate` in writes per second")
 	c.flags.String("size", "", "with -foreign: payload in `bytes` (default 64)")
 	c.flags.String("out", "", "with -foreign: `directory` for the record (default results/"+c.product.Name+")")
+	c.flags.String(lockTimeoutFlag, "", "with -foreign: longest `duration` to wait for another run on this host")
 	var query past.Query
 	if c.product.Recall != nil {
 		registerQuery(c.flags, &query)
@@ -62,17 +63,19 @@ func (c *command) diagnose(ctx context.Context, args []string) error {
 	if window < time.Second {
 		return about.Option("MEASURE", loadgen.Usagef("MEASURE=%v: expected at least 1s, because the nodes are read once per second", window))
 	}
-	var given []string
+	var given, limit []string
 	c.flags.Visit(func(f *flag.Flag) {
 		if slices.Contains([]string{"rate", "size", "out"}, f.Name) {
 			given = append(given, "-"+f.Name, f.Value.String())
+		} else if f.Name == lockTimeoutFlag { // without a load, there is no wait for it to limit
+			limit = []string{"-" + f.Name, f.Value.String()}
 		} else if slices.Contains(c.productFlags, f.Name) {
 			_ = ofRun.Set(f.Name, f.Value.String()) // a product may ask which of its flags were given
 		}
 	})
 	if *loads {
 		c.flags = ofRun
-		err := c.diagnoseLoaded(ctx, slices.Concat(lightLoad, []string{"-measure", window.String(), "-rate", *rate}, given))
+		err := c.diagnoseLoaded(ctx, slices.Concat(lightLoad, []string{"-measure", window.String(), "-rate", *rate}, given, limit))
 		if !errors.Is(err, cluster.ErrSilent) {
 			return err
 		}

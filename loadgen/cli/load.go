@@ -9,14 +9,18 @@ import (
 	"os"
 	"strings"
 
+	"raftrig/internal/host/hostlock"
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/report/summary"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/run"
 	"raftrig/internal/run/join"
+	"raftrig/internal/text/typed"
 	"raftrig/record"
 )
+
+const lockTimeoutFlag = "lock-timeout"
 
 // load is the client's main command: one run, from its flags to its summary.
 func (c *command) load(ctx context.Context, args []string) error {
@@ -40,10 +44,16 @@ func (c *command) parseRun(args []string) (run.Options, error) {
 	c.knobs = knobs.Register(c.flags, c.product)
 	asJSON := c.flags.Bool("json", false, "report each second and the record's path on stderr as JSON")
 	clients := c.flags.String("clients", "", "private `addresses` of all clients that share the run, this one's first; fleet client starts the others")
+	var limit hostlock.Limit
+	c.flags.Func(lockTimeoutFlag, "longest `duration` to wait for another run on this host (default no limit)", func(text string) (err error) {
+		limit.Set = true
+		limit.Longest, err = typed.Duration(text)
+		return err
+	})
 	err := c.parse(args)
 	return run.Options{
 		Target: c.target, Knobs: c.knobs, Clients: strings.Split(*clients, ","), ProductFlags: c.productFlagValues,
-		LockDir: c.lockDir, Stderr: c.stderr, JSON: *asJSON,
+		LockDir: c.lockDir, LockLimit: limit, Stderr: c.stderr, JSON: *asJSON,
 	}, err
 }
 

@@ -38,7 +38,7 @@ func (c faultCampaign) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		return checkSafety(ctx, c.out, c.options, products)
+		return checkSafety(ctx, c.out, c.plans, c.options, products)
 	case option.IsSearch(script):
 		return c.out.collectJSON(func(streams rig.Streams) error { return c.search(ctx, streams) })
 	}

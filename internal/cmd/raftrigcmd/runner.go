@@ -145,7 +145,7 @@ func (r goalRunner) runProduct(ctx context.Context, out console, options option.
 	}
 	run := func(p *rig.Product, streams rig.Streams) error { return do(p, ctx, streams, g.command) }
 	if g.command == "faults" && option.IsAll(options.Text(option.FAULTS)) { // FAULTS=all is the whole suite of safety checks
-		return checkSafety(ctx, out, options, []*rig.Product{g.product})
+		return checkSafety(ctx, out, r.plans, options, []*rig.Product{g.product})
 	}
 	if g.command != "client" {
 		return run(g.product, out.Streams)

@@ -11,7 +11,13 @@ import (
 )
 
 // checkSafety is faults with FAULTS=all.
-func checkSafety(ctx context.Context, out console, options option.Set, products []*rig.Product) error {
+func checkSafety(ctx context.Context, out console, plans planner, options option.Set, products []*rig.Product) error {
+	err := safetycheck.Precheck(ctx, products, func(p *rig.Product, command string) error {
+		return precheck{plans: plans}.command(ctx, goal{product: p, command: command})
+	})
+	if err != nil {
+		return err
+	}
 	streams := out.aside()
 	streams.Stdout = out.Stderr // the parts' own results are progress
 	result, err := safetycheck.Run(ctx, products, streams, func(err error) int { return out.reportError(ctx, err) })

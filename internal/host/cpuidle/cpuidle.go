@@ -24,14 +24,25 @@ const device = "/dev/cpu_dma_latency"
 func Poll() (release func(), err error) { return poll(device) }
 
 func poll(device string) (release func(), err error) {
-	f, err := os.OpenFile(device, os.O_RDWR, 0)
-	if err == nil {
-		if _, err = f.Write(binary.NativeEndian.AppendUint32(nil, 0)); err != nil {
-			f.Close()
-		}
-	}
+	f, err := open(device)
 	if err != nil {
-		return nil, fmt.Errorf("keep idle CPUs awake: %w: this requires root and a kernel with cpuidle", err)
+		return nil, err
+	}
+	if _, err = f.Write(binary.NativeEndian.AppendUint32(nil, 0)); err != nil {
+		f.Close()
+		return nil, explain(err)
 	}
 	return func() { f.Close() }, nil
+}
+
+func open(device string) (*os.File, error) {
+	f, err := os.OpenFile(device, os.O_RDWR, 0)
+	if err != nil {
+		return nil, explain(err)
+	}
+	return f, nil
+}
+
+func explain(err error) error {
+	return fmt.Errorf("keep idle CPUs awake: %w: this requires root and a kernel with cpuidle", err)
 }

@@ -21,8 +21,22 @@ func Set(want string, virtual bool) (policy string, release func(), err error) {
 			return Polling, release, nil
 		}
 		if want == Polling {
-			return "", nil, about.Option("IDLE", fmt.Errorf("IDLE=poll: %w", err))
+			return "", nil, refusal(err)
 		}
 	}
 	return Kernel, func() {}, nil
 }
+
+// Check returns the error that Set would, and changes nothing.
+func Check(want string) error {
+	if want != Polling {
+		return nil
+	}
+	f, err := open(device) // it has no effect until a limit is written
+	if err != nil {
+		return refusal(err)
+	}
+	return f.Close()
+}
+
+func refusal(err error) error { return about.Option("IDLE", fmt.Errorf("IDLE=poll: %w", err)) }

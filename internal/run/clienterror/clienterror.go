@@ -2,7 +2,11 @@
 // so that the program need not interpret the message.
 package clienterror
 
-import "errors"
+import (
+	"errors"
+
+	"raftrig/internal/host/hostlock"
+)
 
 // ErrNoSpace refuses a run whose requests would fill /dev/shm. Restarting the cluster frees it.
 var ErrNoSpace = errors.New("not enough room in /dev/shm")
@@ -13,6 +17,7 @@ var kinds = []struct {
 	err  error
 }{
 	{"no-space", ErrNoSpace},
+	{"host-busy", hostlock.ErrBusy},
 	{"unsupported", errors.ErrUnsupported},
 }
 

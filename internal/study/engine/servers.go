@@ -145,7 +145,7 @@ func (e *Engine) Fresh(ctx context.Context, servers spec.Servers, use func() err
 	if p, err = p.WithOwn(option.Strings(own)...); err != nil {
 		return err
 	}
-	said := rig.Capture{Warning: e.passWarning}
+	said := rig.Capture{Warning: e.passWarning, Progress: e.passNotice}
 	var used error
 	err = p.Fresh(ctx, said.Streams(e.Again), func(p *rig.Product) error {
 		e.Product, e.used = p, false
@@ -156,6 +156,13 @@ func (e *Engine) Fresh(ctx context.Context, servers spec.Servers, use func() err
 		return ErrInterrupted
 	}
 	return errors.Join(used, said.Explain(err))
+}
+
+// passNotice shows what delays a start, such as a wait for another run.
+func (e *Engine) passNotice(p record.Progress) {
+	if p.Line != "" {
+		fmt.Fprintln(e.Notes, p.Line)
+	}
 }
 
 // passWarning shows a warning about the product's servers the first time that a start prints it.

@@ -15,16 +15,15 @@ import (
 	"time"
 
 	"raftrig/internal/catalog"
-	"raftrig/internal/host/hostlock"
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/option"
 	"raftrig/internal/option/spec"
 	"raftrig/internal/render"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
-	"raftrig/internal/study/engine"
 	"raftrig/internal/study/search"
 	"raftrig/internal/system/exit"
+	"raftrig/internal/system/osfile"
 	"raftrig/internal/text/typed"
 )
 
@@ -105,34 +104,29 @@ func searchLimits(c *study.Command) search.Limits {
 // execute runs a search in a new folder.
 func execute(ctx context.Context, c *study.Command, s *search.Search, subject *study.Subject) (_ render.Result, err error) {
 	dir := filepath.Join(subject.Engine.Out, "search") // the report page reads no folder that deep
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, err
-	}
-	if s.Folder, err = newFolder(filepath.Join(dir, fmt.Sprintf("%s-seed%d", c.FullName(), s.Seed))); err != nil {
-		return nil, err
+	if err := cmp.Or(os.MkdirAll(dir, 0o755), osfile.CheckWritable(dir)); err != nil {
+		return nil, fmt.Errorf("%s: %w", dir, err)
 	}
 	unlock, err := lockHost(ctx, c, subject)
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
+	if s.Folder, err = newFolder(filepath.Join(dir, fmt.Sprintf("%s-seed%d", c.FullName(), s.Seed))); err != nil {
+		return nil, err
+	}
 	fmt.Fprintf(c.Progress, "%s: searching with SEED=%d in %s\n", s.Product, s.Seed, s.Folder)
 	result, err := s.Run(ctx)
 	text := render.Lines(strings.Split(strings.TrimSpace(result.String()), "\n"))
 	return searchNote(c, s).Add(render.With(result, render.Document{text})), err
 }
 
-// lockHost keeps a search and the host's measurements apart, which its rounds cannot: each has a
-// temporary directory of its own. Over ssh, the rounds lock the client's host.
+// lockHost locks this host, unless the rounds run over ssh and lock the client's.
 func lockHost(ctx context.Context, c *study.Command, subject *study.Subject) (unlock func(), err error) {
 	if subject.Options().Text(option.TRANSPORT) == inventory.TransportSSH {
 		return func() {}, nil
 	}
-	unlock, err = hostlock.TakeUntimed(ctx, "", func(note string) { fmt.Fprintln(c.Progress, note) })
-	if err != nil && ctx.Err() != nil {
-		err = engine.ErrInterrupted
-	}
-	return unlock, err
+	return c.LockHost(ctx, subject)
 }
 
 func stock(options option.Set) bool { return options.Applies(option.STOCK) && options.On(option.STOCK) }

@@ -18,7 +18,6 @@ import (
 
 	"raftrig/internal/fault/outage"
 	"raftrig/internal/fault/power"
-	"raftrig/internal/host/hostlock"
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/option"
 	"raftrig/internal/option/spec"
@@ -67,7 +66,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	}
 	t := &trial{progress: c.Progress, runDir: filepath.Join(c.Workspace.Root, "run")}
 	t.rounds = c.Count(option.ROUNDS, study.Default(c, outage.Rounds, quickRounds), 1, study.MaxRuns)
-	seed := cmp.Or(c.Seed(), rand.Uint64())
+	seed, size := cmp.Or(c.Seed(), rand.Uint64()), c.Count(option.CLUSTER, 3, 1, inventory.MaxNodes)
 	c.Knobs = slices.Concat(spec.Run{Load: load}.Options(), c.Knobs)
 	var err error
 	if t.subject, err = c.Subject(); err != nil || c.Check {
@@ -86,7 +85,12 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 		}
 		t.Quick = quick.New("a loss depends on timing, so few power failures can miss an early acknowledgement", leftOut...)
 	}
-	if err = t.run(ctx, c.Count(option.CLUSTER, 3, 1, inventory.MaxNodes), addsOneNode); err != nil {
+	unlock, err := c.LockHost(ctx, t.subject)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	if err = t.run(ctx, size, addsOneNode); err != nil {
 		t.Error, err = err.Error(), fmt.Errorf("%s: %w", t.Product, err)
 	}
 	t.Passed = err == nil
@@ -95,12 +99,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 
 func (t *trial) run(ctx context.Context, size int, addsOneNode bool) error {
 	t.eng.Out = filepath.Join(t.eng.Out, "power") // they are no results
-	unlock, err := hostlock.TakeUntimed(ctx, "", func(note string) { fmt.Fprintln(t.progress, note) })
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	err = os.Setenv("TMPDIR", t.runDir) // its clients must not wait for the lock above
+	err := os.Setenv("TMPDIR", t.runDir)          // its clients must not wait for the command's own lock on the host
 	for _, durable := range []string{record.Synced, record.Written} {
 		if err == nil {
 			err = (&series{trial: t, durable: durable, size: size}).run(ctx)

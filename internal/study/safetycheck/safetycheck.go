@@ -69,17 +69,33 @@ func steps(user option.Set) []step {
 	}
 }
 
+// Precheck returns the first refusal of a part, so that none follows the runs of another, or their wait
+// for the host. check returns the usage error of one command.
+func Precheck(ctx context.Context, products []*rig.Product, check func(p *rig.Product, command string) error) error {
+	for _, product := range products {
+		for _, s := range steps(product.Options()) {
+			if s.skipped(ctx, product) != "" {
+				continue
+			}
+			p, err := s.of(product)
+			if err == nil {
+				err = check(p, s.command)
+			}
+			if errors.As(err, new(rig.UsageError)) && !errors.As(err, new(rig.UnsupportedError)) { // Run reports the others for each part
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // Run makes every part on every product, also after one has failed. status reports a command's error
 // and returns its exit status. The check passes only if all parts have run and passed.
 func Run(ctx context.Context, products []*rig.Product, streams rig.Streams, status func(error) int) (Result, error) {
 	result := Result{}
 	for _, product := range products {
-		missing, _ := product.Missing(ctx) // its commands report a bad Makefile
 		for _, s := range steps(product.Options()) {
-			part := Part{Product: product.Name, Name: s.name, Outcome: skipped, Reason: missing}
-			if s.command == "power" {
-				part.Reason = cmp.Or(missing, power.Lacks())
-			}
+			part := Part{Product: product.Name, Name: s.name, Outcome: skipped, Reason: s.skipped(ctx, product)}
 			if part.Reason == "" {
 				fmt.Fprintf(streams.Stderr, "%s: %s\n", product.Name, s.name)
 				err := s.run(ctx, product, streams)
@@ -98,8 +114,22 @@ func Run(ctx context.Context, products []*rig.Product, streams rig.Streams, stat
 	return result, result.status()
 }
 
+// skipped returns what this host lacks for the step, or "".
+func (s step) skipped(ctx context.Context, product *rig.Product) string {
+	missing, _ := product.Missing(ctx) // its commands report a bad Makefile
+	if s.command == "power" {
+		return cmp.Or(missing, power.Lacks())
+	}
+	return missing
+}
+
+// of returns the product with the step's options.
+func (s step) of(product *rig.Product) (*rig.Product, error) {
+	return product.With(option.Strings(append(s.options, option.FORMAT.Cleared()))...)
+}
+
 func (s step) run(ctx context.Context, product *rig.Product, streams rig.Streams) error {
-	p, err := product.With(option.Strings(append(s.options, option.FORMAT.Cleared()))...)
+	p, err := s.of(product)
 	if err != nil {
 		return err
 	}

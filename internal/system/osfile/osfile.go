@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"golang.org/x/sys/unix"
 )
 
 // Exists reports whether path names a file or a directory that this user can see.
@@ -44,4 +46,18 @@ func From(dir, path string) string {
 		return path
 	}
 	return filepath.Join(dir, path)
+}
+
+// CheckWritable says why files could not be created in dir, which need not exist yet. It creates nothing.
+func CheckWritable(dir string) error {
+	info, err := os.Stat(dir)
+	switch parent := filepath.Dir(dir); {
+	case errors.Is(err, fs.ErrNotExist) && parent != dir:
+		return CheckWritable(parent)
+	case err != nil:
+		return errors.Unwrap(err)
+	case !info.IsDir():
+		return unix.ENOTDIR
+	}
+	return unix.Access(dir, unix.W_OK|unix.X_OK)
 }
