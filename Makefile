@@ -12,7 +12,7 @@ include mk/words.mk
 include mk/help.mk
 # New figures and their tables change no program, so a measurement in parts keeps a clean commit.
 COMMIT = $(eval COMMIT := $(ask-commit))$(COMMIT)
-ask-commit = $(shell c=$$(git describe --always --abbrev=12 2>/dev/null) || { echo unknown; exit; }; \
+ask-commit = $(shell c=$$(git rev-parse --short=12 HEAD 2>/dev/null) || { echo unknown; exit; }; \
 	git diff --quiet HEAD -- . ':!figures' ':!*.md' || c=$$c-dirty; echo "$$c")
 # A product may have a module or a repository of its own: its folder, and the one
 # whose bin/ gets the programs.
@@ -20,7 +20,7 @@ FROM :=
 INTO := $(CURDIR)/
 # By exact version; go fetches and keeps it.
 BENCHSTAT := golang.org/x/perf/cmd/benchstat@v0.0.0-20260929162123-406019bb8b68
-TESTRUN := . scripts/go-env.sh && go run ./internal/dev/testrun
+TESTRUN := . scripts/go-env.sh && exec go run ./internal/dev/testrun
 
 COMMANDS := help build demo calm compare predict recheck choose operations reproduce faults power figures report submit doctor version clean \
 	plan deploy extend env destroy node-rtt partition heal
@@ -48,7 +48,7 @@ $(foreach p,$(filter $(GATEWAY) $(NATIVE) example,$(if $(rig-help-goals),,$(MAKE
 
 # go-programs,FILES builds those programs of bin/ together.
 go-programs = FLEET_ARCH=$(call quote,$(FLEET_ARCH)) $(CURDIR)/scripts/go-programs.sh \
-	$(INTO) $(call quote,$(FROM)) $(call quote,$(COMMIT)) $(call split,$(1))
+	$(INTO) $(call quote,$(FROM)) $(call quote,$(if $(filter-out %-server,$(1)),$(COMMIT))) $(call split,$(1))
 
 programs: | go
 	@$(call go-programs,$(PROGRAMS))

@@ -20,10 +20,12 @@ include $(dir $(lastword $(MAKEFILE_LIST)))../common.mk
 
 MISSING ?= $(if $(rig-version)$(OF),$(rig-lacks-go))
 
-server:
 ifeq ($(rig-version),)
-	@$(call go-programs,bin/$(PRODUCT)-server)
+rig-go-server := bin/$(PRODUCT)-server
+server:
+	@$(call go-programs,$(rig-go-server))
 else
+server:
 	@$(rig-build-server) adapter $(BIN)/$(PRODUCT)-server$(rig-suffix) $(call quote,$(LIBRARY)) $(rig-version)
 endif
 

@@ -11,7 +11,7 @@ INSTALLED := $(patsubst %/VERSION,%,$(realpath $(dir $(realpath $(RAFTRIG)))../V
 # go-programs,TARGETS has the root's Makefile build those that are not prebuilt: raftrig's own
 # programs, and what is in this folder's client/ and server/.
 go-programs = $(if $(rig-unbuilt),$(rig-root-make) programs PROGRAMS=$(call quote,$(rig-unbuilt)),:)
-rig-unbuilt = $(filter-out $(patsubst $(INSTALLED)/%,%,$(rig-prebuilt)),$(1))
+rig-unbuilt = $(filter-out $(rig-updated) $(patsubst $(INSTALLED)/%,%,$(rig-prebuilt)),$(1))
 rig-prebuilt = $(if $(INSTALLED),$(wildcard $(addprefix $(INSTALLED)/,$(1))))
 rig-root-make = $(MAKE) --no-print-directory -s -C $(RIG) FROM=$(CURDIR) INTO=$(ROOT)/ \
 	FLEET_ARCH=$(call quote,$(FLEET_ARCH))

@@ -6,7 +6,7 @@
 # own environment, these variables would also reach the programs under test.
 go_tools="'-toolexec=env GOGC=off GOMEMLIMIT=1GiB'"
 # The host and the container must have that much for each core, and once more.
-cat /proc/meminfo /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes 2>/dev/null |
+{ cat /proc/meminfo /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes 2>/dev/null || :; } |
   awk -v gib="$(($(nproc) + 1))" '/^MemTotal/ { $0 = $2 * 1024 } /^[0-9]/ && $1 < gib * 2^30 { exit 1 }' || go_tools=
 
 # DWARF would take a tenth of the time to compile, and half of the time to link. It changes no

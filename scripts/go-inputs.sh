@@ -8,14 +8,16 @@
 
 stamp_of() { stamp=${1%/*}/.inputs/${1##*/}; }
 
-# go_settings FOLDER prints what decides a build there, apart from files and arguments.
-go_settings() (
-  cd "$1" || exit
-  go env GOMOD GOWORK GOVERSION GOROOT GOFLAGS GOOS GOARCH GOAMD64 GOARM64 GOEXPERIMENT GOFIPS140 GOMODCACHE
-  env | grep -E '^(GO|CGO_)' | sort
-)
-
-digest() { printf %s "$1" | md5sum; }
+# go_settings FOLDER prints a digest of what decides a build there, apart from files and arguments.
+go_settings() {
+  {
+    cd "$1" || exit
+    env | grep -E '^(GO|CGO_)' | sort &
+    settings=$(go env GOMOD GOWORK GOVERSION GOROOT GOFLAGS GOOS GOARCH GOAMD64 GOARM64 GOEXPERIMENT GOFIPS140 GOMODCACHE)
+    wait
+    printf %s "$settings"
+  } | md5sum
+}
 
 # list_inputs ARGUMENT... prints the inputs of the packages that go list gives with these arguments.
 # The toolchain stands for the standard library.
@@ -37,30 +39,32 @@ f {{.Dir}}/vendor/modules.txt'
   } | sort -u
 }
 
-# status_of prints the status of the inputs that it reads. Each line begins with a change time.
-status_of() (
-  list=$(cat) format='%C@ %T@ %i %s %p\n' IFS='
+# status_of INPUTS prints their status. Each line begins with a change time.
+status_of() {
+  format='%C@ %T@ %i %s %p\n' spaces=$IFS IFS='
 '
   # shellcheck disable=SC2046 # one word per line, and the patterns are to be expanded
   {
-    find -L $(printf '%s\n' "$list" | sed -n 's/^f //p') -type f -printf "$format"
+    find -L $(printf '%s\n' "$1" | sed -n 's/^f //p') -type f -printf "$format" || : # an input may be absent
     set -f
-    find -L $(printf '%s\n' "$list" | sed -n 's/^d //p') -maxdepth 1 ! -name '*_test.go' \
-      \( -name '*.go' -o -name '*.[sh]' -o -name '*.syso' -o -name default.pgo -o -name go.mod \) -printf "$format"
-  } 2>/dev/null || : # an input may be absent
-)
+    find -L $(printf '%s\n' "$1" | sed -n 's/^d //p') -maxdepth 1 ! -name '*_test.go' \
+      \( -name '*.go' -o -name '*.[sh]' -o -name '*.syso' -o -name default.pgo -o -name go.mod \) -printf "$format" || :
+  } 2>/dev/null
+  set +f
+  IFS=$spaces
+}
 
 # is_current PROGRAM HOW succeeds if the program was built in that way, and nothing has changed since.
 is_current() {
   stamp_of "$1"
-  [ -r "$stamp" ] && { read -r noted_status && read -r noted_program; } <"$stamp" || return
-  [ "$noted_program" = "$(describe_program "$1" "$2")" ] || return
+  [ -r "$stamp" ] && { read -r noted_status && IFS= read -r noted_program; } <"$stamp" && [ -n "$noted_status" ] || return
+  [ "$noted_program" = "$(program_status "$1") $2" ] || return
   # Programs that were built together have the same inputs.
   [ "$noted_status" != "${unchanged:-}" ] || return 0
-  [ "$noted_status" = "$(digest "$(status_of <"$stamp")")" ] && unchanged=$noted_status
+  [ "$noted_status" = "$(status_of "$(cat "$stamp")" | md5sum)" ] && unchanged=$noted_status
 }
 
-describe_program() { find "$1" -type f -printf "%C@ %i %s $(digest "$2")" 2>/dev/null; }
+program_status() { stat -Lc '%z %i %s' "$1" 2>/dev/null; }
 
 # read_inputs ARGUMENT... precedes a build, so that a change during the build outdates the program.
 # It leaves inputs empty if they cannot vouch for the build.
@@ -68,7 +72,8 @@ read_inputs() {
   began=$(date +%s.%N)
   inputs=$(list_inputs "$@") || return
   [ -n "$inputs" ] || return 0
-  status=$(printf '%s\n' "$inputs" | status_of)
+  status=$(status_of "$inputs")
+  [ -n "$status" ] || inputs=
   # These flags name files that go list does not.
   case $GOFLAGS in *-overlay* | *-modfile* | *-pgo* | *-pkgdir*) inputs= ;; esac
   # A file that has just changed may import further packages, or change again within a tick of the
@@ -82,7 +87,7 @@ note_build() {
   stamp_of "$1"
   {
     mkdir -p "${stamp%/*}" &&
-      printf '%s\n' "$(digest "$status")" "$(describe_program "$1" "$2")" "$inputs" >"$stamp.$$" &&
+      printf '%s\n' "$(printf '%s\n' "$status" | md5sum)" "$(program_status "$1") $2" "$inputs" >"$stamp.$$" &&
       mv "$stamp.$$" "$stamp"
   } 2>/dev/null || :
 }

@@ -10,6 +10,14 @@ shift 3
 # shellcheck source=scripts/go-inputs.sh
 . "$rig/scripts/go-inputs.sh"
 
+in_our_module() {
+  case $1 in
+  "$rig") ;;
+  "$rig"/*) [ ! -e "$1/go.mod" ] && [ ! -e "$1/go.work" ] && in_our_module "${1%/*}" ;;
+  *) false ;;
+  esac
+}
+
 # locate bin/NAME sets the program's path, package and link flags, and the folder in which go runs.
 locate() {
   folder=$rig ldflags="-w -X raftrig/record.Commit=$commit"
@@ -21,6 +29,7 @@ locate() {
     folder=${1#bin/}
     folder=${product:-$rig/${folder%-*}}
     package=$folder/${1##*-}
+    ! in_our_module "$folder" || folder=$rig
     ;;
   *) package=$rig/cmd/${1#bin/} ;;
   esac

@@ -112,6 +112,26 @@ func TestOutdatedGoProgramsAreRebuilt(t *testing.T) {
 	}
 }
 
+// A server that is checked with the programs is still rebuilt, and only once.
+func TestServerIsBuiltWithThePrograms(t *testing.T) {
+	t.Parallel()
+	r := newRoot(t, "")
+	r.link()
+	r.write("scripts/go-programs.sh", "#!/bin/sh\nshift 3; echo \"[$*]\"\n", 0o755)
+	const programs = "[bin/raftrig bin/fleet bin/hashiraft-client"
+	expect := func(want string, args ...string) {
+		t.Helper()
+		if got := r.make(true, "", append([]string{"-C", "hashiraft", "-o", "known"}, args...)...); got != want {
+			t.Errorf("make %v builds\n%swant\n%s", args, got, want)
+		}
+	}
+	expect(programs+"]\n[bin/hashiraft-server]\n", "build")
+	r.write("bin/hashiraft-server", "", 0o755)
+	expect(programs+" bin/hashiraft-server]\n", "build")
+	expect(programs+"]\n[bin/hashiraft-server]\n", "programs", "build")
+	expect(programs+"]\n", "measurer", "ENDPOINTS=a:1")
+}
+
 // The tools are doubles that, like the real ones, build only from sources that are newer than their output.
 func TestOutdatedServersAreRebuilt(t *testing.T) {
 	t.Parallel()
