@@ -31,6 +31,8 @@ bench "the NATS client, beside nats.go, against a server that answers at once" -
 # These go in rounds of their own, and take the medians themselves.
 count=1
 bench "a spinning lane and a bare C loop, interleaved on a server with no Raft (as root)" -bench Precision -benchtime 10x ./braft
+bench "the emulator and a bare C loop, interleaved on the same packets (as root)" -bench Floor -benchtime 5x ./internal/emulation/emulator
+bench "the client and the emulator at low rates, and the client beside a bare C loop (as root)" -bench . -benchtime 3x ./internal/dev/rigcpu
 bench "lanes that place the reference's highest rates, against responders that do no work" -bench HighestRate -benchtime 1x -p 1 ./braft ./openraft ./aeron
 bench "etcd: raftrig and etcd's benchmark put, interleaved on one cluster" -bench CrossCheck -benchtime 6x ./etcd
 bench "NATS: raftrig and nats bench, interleaved on one cluster" -bench CrossCheck -benchtime 6x ./nats

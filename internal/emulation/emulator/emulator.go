@@ -91,12 +91,13 @@ func newEmulator(c Config) (e *emulator, err error) {
 // step is one turn of the loop. It passes on what is due, and sleeps until there is more to do.
 func (e *emulator) step() error {
 	lead := e.alarm.lead.Load()
+	// What the loop has woken for comes first. TCP often acknowledges during a delivery, so arrivals follow it.
+	e.network.send(lead)
 	e.disks.takeEvents()
-	e.network.receive()
-	if e.network.send(lead) {
-		e.network.receive() // TCP often acknowledges during the delivery
-	}
 	e.disks.release(lead)
+	if e.network.receive(); e.network.next() <= now()+lead { // as inside a zone
+		e.network.send(lead)
+	}
 	next := e.alarm.plan(e.network.next(), e.disks)
 
 	e.polled = e.disks.pollFds(append(e.polled[:0], e.alarm.pollFd()))

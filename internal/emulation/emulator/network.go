@@ -161,12 +161,11 @@ func (n *network) hold(l *link, to *port, data []byte, arrived instant) {
 	l.push(f)
 }
 
-// send delivers a batch of the frames that are due within lead on each link, and reports whether there were any.
-func (n *network) send(lead int64) (sent bool) {
+// send delivers a batch of the frames that are due within lead on each link.
+func (n *network) send(lead int64) {
 	for l := range n.busyLinks {
-		sent = n.deliver(l, max(lead, l.tolerance())) || sent
+		n.deliver(l, max(lead, l.tolerance()))
 	}
-	return sent
 }
 
 // next returns when receive and send should be called again.
@@ -191,7 +190,7 @@ func (n *network) busyLinks(yield func(*link) bool) {
 	}
 }
 
-func (n *network) deliver(l *link, early int64) (sent bool) {
+func (n *network) deliver(l *link, early int64) {
 	at, bytes := now(), 0
 	n.batch = n.batch[:0]
 	for l.first != nil && l.first.due <= at+early && len(n.batch) < sendBatch {
@@ -201,7 +200,7 @@ func (n *network) deliver(l *link, early int64) (sent bool) {
 		n.batch, bytes = append(n.batch, f), bytes+f.size
 	}
 	if len(n.batch) == 0 {
-		return false
+		return
 	}
 	for _, f := range n.batch {
 		if refused := f.to.flush(); refused > 0 && f.to.isRunning() { // otherwise a fault has cut the host off
@@ -213,5 +212,4 @@ func (n *network) deliver(l *link, early int64) (sent bool) {
 	if l.bitsPerS > 0 {
 		n.audit.sendingNS[l.index].Add(int64(bytes) * 8e9 / l.bitsPerS)
 	}
-	return true
 }
