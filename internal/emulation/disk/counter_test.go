@@ -200,9 +200,15 @@ func TestCountingDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// More threads than there are open folders are all counted, and leave no descriptors behind.
+// More threads than there are open folders are all counted, with a bounded number of descriptors.
 func TestManyThreads(t *testing.T) {
 	s := newSubject(t)
+	descriptors := func() int {
+		entries, err := os.ReadDir("/proc/self/fd")
+		s.must(nil, err)
+		return len(entries)
+	}
+	before := descriptors()
 	for range 2 * maxFolders {
 		counted := make(chan Write)
 		s.write(PageSize)
@@ -213,7 +219,7 @@ func TestManyThreads(t *testing.T) {
 		}()
 		s.expect(<-counted, 1, 1, false)
 	}
-	if open := len(s.counter.folders); open > maxFolders {
+	if open := descriptors() - before; open > maxFolders {
 		t.Errorf("%d folders are open", open)
 	}
 }

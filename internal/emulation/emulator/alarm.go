@@ -72,6 +72,9 @@ func (a *alarm) notify(others agenda) {
 	if due == never || wait > 0 && due == a.timerDue.Load() {
 		return
 	}
+	if wait <= 0 {
+		due = 0 // a wakeup that was asked for too late says nothing about the lead
+	}
 	a.timerDue.Store(due)
 	_ = unix.TimerfdSettime(a.timer, 0, &unix.ItimerSpec{Value: unix.NsecToTimespec(max(1, wait))}, nil) // 0 would stop it
 }

@@ -119,7 +119,9 @@ func (d *disks) sample(h heldSync, call disk.Call) {
 		bytes.Add(disk.PageSize)
 		return
 	}
+	d.unstarted.Add(1)
 	go func(e event, call disk.Call) {
+		d.unstarted.Add(-1)
 		c.mu.Lock()
 		e.write, _ = c.Count(call)
 		c.mu.Unlock()

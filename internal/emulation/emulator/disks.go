@@ -41,6 +41,8 @@ type disks struct {
 	events chan event
 	// posted counts the events that the loop has not taken.
 	posted atomic.Int64
+	// unstarted counts the goroutines of sample that no thread has taken yet.
+	unstarted atomic.Int64
 
 	// These belong to the loop.
 	listeners []listener

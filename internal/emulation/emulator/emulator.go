@@ -81,6 +81,7 @@ func newEmulator(c Config) (e *emulator, err error) {
 	if e.network, err = newNetwork(c, e.audit); err != nil {
 		return nil, err
 	}
+	reserveDescriptors(e.alarm.timer)
 	e.disks = newDisks(c.Conditions, e.audit, e.alarm)
 	if c.Dir != "" {
 		err = e.listen(c.Dir)
@@ -107,16 +108,28 @@ func (e *emulator) step() error {
 	if next-at > e.network.patience {
 		e.polled = e.network.pollFds(e.polled)
 	}
-	if next-lead-at > lanethread.YieldTime {
-		e.thread.Idle(at)
+	// A yield would run a new measurement of a sync on this thread, where it may block.
+	if e.disks.unstarted.Load() == 0 {
+		if next-lead-at > lanethread.YieldTime {
+			e.thread.Idle(at)
+		}
+		e.thread.Tick(at)
 	}
-	e.thread.Tick(at)
 	if err := e.alarm.sleep(e.polled, next); err != nil {
 		return err
 	}
 	e.disks.receive(e.polled[1:firstPort])
 	e.network.clearErrors(e.polled[firstPort:])
 	return nil
+}
+
+// reserveDescriptors grows the process's table of descriptors by duplicating one, so that it has room for
+// the counters' open folders. Each later growth would stall a sync for a grace period of RCU.
+func reserveDescriptors(fd int) {
+	const highest = 1023
+	if duplicate, err := unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, highest); err == nil {
+		unix.Close(duplicate)
+	}
 }
 
 // configureRuntime provides the processors that raw calls hold, and makes garbage collections rare.
