@@ -89,8 +89,9 @@ release() {
   lock "$BIN/$PRODUCT-build/$2"
   cd "$folder"
   export GOWORK=off
+  # Go replaces a branch with its commit in go.mod, so a branch is resolved again by every build.
+  grep -qsF -- "$1 $2" go.mod || printf 'module server\n\ngo 1.27\n\nrequire %s %s\n' "$1" "$2" >go.mod
   if [ ! -e server ]; then
-    printf 'module server\n\ngo 1.27\n\nrequire %s %s\n' "$1" "$2" >go.mod
     fetch go mod download "$1@$2"
     announce
   fi
