@@ -59,7 +59,7 @@ func (e *Engine) Settings(servers bool) []string {
 		}
 	}
 	for _, v := range option.ParseVars(e.Knobs) {
-		if o := option.Lookup(v.Name); o == nil || o.Group != option.Build || v.Name == option.SERVER_VERSION.String() {
+		if o := option.Lookup(v.Name); o == nil || o.Group != option.Build && o.Group != option.Control || v.Name == option.SERVER_VERSION.String() {
 			set(v.Name, v.Value)
 		}
 	}

@@ -83,7 +83,7 @@ func studyKnobs(s *Study, knobs []string) (err error) {
 	for _, knob := range knobs {
 		name, value, _ := strings.Cut(knob, "=")
 		switch o := option.Lookup(name); {
-		case value == "":
+		case value == "", o != nil && o.Group == option.Control:
 		case name == option.WARMUP.String():
 			s.Warmup, err = typed.Duration(value)
 		case name == option.MEASURE.String():
