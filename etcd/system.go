@@ -22,6 +22,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/status"
 
+	"raftrig/internal/cluster"
 	"raftrig/internal/cluster/monitor"
 	"raftrig/internal/cluster/tlsfiles"
 	"raftrig/internal/host/started"
@@ -210,7 +211,7 @@ func (s *system) Status(ctx context.Context) []loadgen.NodeStatus {
 		nodes[i].Leader = slices.IndexFunc(members, leads) + 1
 	}
 	rejectStrangers(members, nodes)
-	if !loadgen.IsPolling(ctx) { // a hash costs the nodes more with every revision
+	if cluster.WantsDigests(ctx) { // a hash costs the nodes more with every revision
 		s.digests(ctx, members, nodes)
 	}
 	return nodes

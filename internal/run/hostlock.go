@@ -25,7 +25,7 @@ func (p preparer) lockHost(ctx context.Context, plan runPlan) error {
 			if err := p.screenHost(plan); err != nil {
 				return err
 			}
-			status, err := p.screenCluster(ctx, plan, holders.MayUse(nodes))
+			status, err := p.screenCluster(cluster.WithoutDigests(ctx), plan, holders.MayUse(nodes))
 			if err != nil || len(status) == 0 || holders.MayUse(port) {
 				return err
 			}
