@@ -2,6 +2,7 @@ package test
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"raftrig/internal/host/hostlock"
 	"raftrig/record"
 )
 
@@ -107,8 +109,15 @@ func TestClients(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		pid, _ := strconv.Atoi(string(lock))
-		return syscall.Kill(max(2, pid), syscall.SIGKILL)
+		var holder hostlock.Holder
+		if err := json.NewDecoder(bytes.NewReader(lock)).Decode(&holder); err != nil {
+			return err
+		}
+		pid, err := strconv.Atoi(holder.PID)
+		if err != nil {
+			return err
+		}
+		return syscall.Kill(pid, syscall.SIGKILL)
 	}, run("MEASURE=1m")...)
 	for end := time.Now().Add(30 * time.Second); len(clientsOf(nodes[0])) > 0; time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
