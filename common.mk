@@ -101,12 +101,10 @@ buildable: programs $(if $(MISSING),,server)
 # Measuring requires no server on this host, because the cluster may already be running.
 measurer: rig-notice programs known $(if $(MISSING)$(ENDPOINTS),,server)
 
-# A built-in server in Go that has been built before is checked with the programs, so that go is asked once.
-rig-also :=
-rig-updated :=
-build buildable measurer: rig-also = $(and $(rig-go-server),$(wildcard builtin.mk),$(wildcard $(ROOT)/$(rig-go-server)),$(if $(MISSING)$(ENDPOINTS),,$(rig-go-server)))
+# The server is checked together with the programs where it can be, so that go is asked once.
+build buildable measurer: rig-also = $(rig-built-server)
 programs:
-	@$(call go-programs,bin/raftrig bin/fleet $(rig-client) $(PROGRAMS) $(rig-also))$(eval rig-updated := $(rig-also))
+	@$(call go-programs-also,bin/raftrig bin/fleet $(rig-client) $(PROGRAMS))
 $(FLEET):
 	@$(call go-programs,bin/fleet)
 

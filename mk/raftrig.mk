@@ -16,6 +16,13 @@ rig-prebuilt = $(if $(INSTALLED),$(wildcard $(addprefix $(INSTALLED)/,$(1))))
 rig-root-make = $(MAKE) --no-print-directory -s -C $(RIG) FROM=$(CURDIR) INTO=$(ROOT)/ \
 	FLEET_ARCH=$(call quote,$(FLEET_ARCH))
 
+# go-programs-also,TARGETS adds the programs of rig-also, which later calls of go-programs then skip.
+rig-also :=
+rig-updated :=
+go-programs-also = $(call go-programs,$(1) $(rig-also))$(eval rig-updated := $(rig-also))
+# rig-built-server is a built-in product's server in Go, if the command needs it and it has been built before.
+rig-built-server = $(and $(rig-go-server),$(wildcard builtin.mk),$(wildcard $(ROOT)/$(rig-go-server)),$(if $(MISSING)$(ENDPOINTS),,$(rig-go-server)))
+
 TO_RAFTRIG = $(RAFTRIG) make -root $(ROOT) -folder $(CURDIR)
 
 # rig-step,COMMAND[,OPTIONS] is a recipe. No shell stays between make and raftrig: a signal to
