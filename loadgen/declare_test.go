@@ -31,6 +31,7 @@ type methodsOnly struct {
 }
 
 type funcMethods interface {
+	WritesOfNodes(context.Context, []int, uint64, uint64) ([]loadgen.AppliedWrites, error)
 	ArchiveWrites(uint64)
 	InspectWorkload(string, int64)
 	Audit(loadgen.Config, bool) (proof.Audit, error)
