@@ -1,6 +1,7 @@
 package libraries
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -37,7 +38,15 @@ func (l library) warmRun(apply time.Duration) *record.Run {
 const largeApply = 10 * time.Millisecond
 
 // The JIT warm-up's writes are spared most of APPLY, and the measured ones nothing.
-func TestWindowPaysApplyAfterTheWarmup(t *testing.T) { open(t, "jraft").warmRun(largeApply) }
+func TestWindowPaysApplyAfterTheWarmup(t *testing.T) {
+	each(t, func(t *testing.T, name string) {
+		l := open(t, name)
+		if _, err := os.Stat(filepath.Join("../..", name, "server/pom.xml")); err != nil {
+			t.Skip("it runs on no JVM")
+		}
+		l.warmRun(largeApply)
+	})
+}
 
 // BenchmarkJITWarmup reports the length of SOFAJRaft's JIT warm-up, and how much of the window a compiler was busy.
 func BenchmarkJITWarmup(b *testing.B) {
