@@ -9,8 +9,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
 	"raftrig/internal/host/inventory"
-	"raftrig/internal/host/proc"
 	"raftrig/internal/host/wire"
 	"raftrig/internal/text/about"
 )
@@ -48,10 +50,12 @@ func Vacant(ctx context.Context, inv inventory.Inventory, root string) error {
 	if inv.Transport != inventory.TransportLocal {
 		return nil
 	}
-	listeners, _ := proc.ThreadListeners() // without them, a start finds its port taken
-	for _, l := range listeners {
-		if slices.Contains(inv.PrivateHosts(), l.Addr().String()) {
-			return fmt.Errorf("a server is listening on %s: stop it first", l.AddrPort)
+	for _, family := range []uint8{unix.AF_INET, unix.AF_INET6} {
+		sockets, _ := netlink.SocketDiagTCP(family)
+		for _, s := range sockets {
+			if addr := s.ID.Source.String(); s.State == netlink.TCP_LISTEN && slices.Contains(inv.PrivateHosts(), addr) {
+				return fmt.Errorf("a server is listening on %s: stop it first", inventory.HostPort(addr, int(s.ID.SourcePort)))
+			}
 		}
 	}
 	return nil

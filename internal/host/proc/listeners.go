@@ -1,14 +1,14 @@
 package proc
 
 import (
-	"encoding/binary"
 	"fmt"
 	"maps"
 	"net"
 	"net/netip"
-	"os"
 	"slices"
-	"strings"
+
+	"github.com/prometheus/procfs"
+	"golang.org/x/sys/unix"
 
 	"raftrig/internal/system/tcpinfo"
 )
@@ -25,7 +25,7 @@ func Listeners(netns string, addrs []netip.Addr) ([]Listener, error) {
 		if !slices.ContainsFunc(addrs, isLocal) {
 			return nil, fmt.Errorf("%v is no address of this host", addrs)
 		}
-		return ThreadListeners()
+		return threadListeners()
 	})
 }
 
@@ -34,35 +34,23 @@ func isLocal(addr netip.Addr) bool {
 	return err == nil && c.Close() == nil
 }
 
-// ThreadListeners lists those of the calling thread's network namespace.
-// It does not use sock_diag, which is a module that a kernel may lack.
-func ThreadListeners() (all []Listener, err error) {
-	four, err := os.ReadFile("/proc/thread-self/net/tcp")
-	six, _ := os.ReadFile("/proc/thread-self/net/tcp6") // absent without IPv6
-	for line := range strings.Lines(string(four) + string(six)) {
-		const local, state, inode = 1, 3, 9 // the columns
-		columns := strings.Fields(line)
-		if len(columns) <= inode || columns[state] != listening {
-			continue
+// threadListeners lists those of the calling thread's network namespace.
+func threadListeners() (all []Listener, err error) {
+	thread, err := procfs.NewFS("/proc/thread-self")
+	if err != nil {
+		return nil, err
+	}
+	//lint:ignore SA1019 the suggested sock_diag is a module that a kernel may lack, and these tables are small
+	four, err := thread.NetTCP()
+	//lint:ignore SA1019 as above
+	six, _ := thread.NetTCP6() // absent without IPv6
+	for _, s := range append(four, six...) {
+		if addr, _ := netip.AddrFromSlice(s.LocalAddr); s.St == unix.BPF_TCP_LISTEN {
+			all = append(all, Listener{netip.AddrPortFrom(addr.Unmap(), uint16(s.LocalPort)), s.Inode})
 		}
-		var l Listener
-		var ip []byte
-		var port uint16
-		if _, err := fmt.Sscanf(columns[local]+" "+columns[inode], "%x:%x %d", &ip, &port, &l.inode); err != nil {
-			return nil, fmt.Errorf("/proc/net/tcp has the line %q: %w", line, err)
-		}
-		for word := ip; len(word) >= 4; word = word[4:] { // each is printed as a number of this host
-			binary.NativeEndian.PutUint32(word, binary.BigEndian.Uint32(word))
-		}
-		addr, _ := netip.AddrFromSlice(ip)
-		l.AddrPort = netip.AddrPortFrom(addr.Unmap(), port)
-		all = append(all, l)
 	}
 	return all, err
 }
-
-// listening is TCP_LISTEN in /proc/net/tcp.
-const listening = "0A"
 
 // Owner returns a function that reports whether one of the processes is seen to have a socket open.
 func Owner(processes []*Process) func(Listener) bool {

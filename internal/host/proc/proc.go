@@ -10,8 +10,10 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 )
 
@@ -30,6 +32,24 @@ type Identity struct {
 	StartTicks uint64 `json:"start_ticks"`
 	// Boot is the kernel's boot id; ticks of another boot mean nothing.
 	Boot string `json:"boot_id"`
+}
+
+// Stat is the content of /proc/PID/stat.
+type Stat struct{ procfs.ProcStat }
+
+// Stopped reports whether a signal or a tracer has stopped the process.
+func (s Stat) Stopped() bool { return s.State == "T" || s.State == "t" }
+
+// ReadStat returns ErrGone if there is no such process.
+func ReadStat(pid int) (s Stat, err error) {
+	p, err := procfs.NewProc(pid)
+	if err == nil {
+		s.ProcStat, err = p.Stat()
+	}
+	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ESRCH) {
+		err = ErrGone
+	}
+	return s, err
 }
 
 var BootID = sync.OnceValues(func() (string, error) {

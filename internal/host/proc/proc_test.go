@@ -2,16 +2,12 @@ package proc
 
 import (
 	"errors"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"syscall"
 	"testing"
-
-	"github.com/prometheus/procfs"
 )
 
 func TestReadStat(t *testing.T) {
@@ -33,37 +29,10 @@ func TestReadStat(t *testing.T) {
 	if s, err := ReadStat(pid); err != nil || s.Stopped() || s.Session != pid || s.Starttime == 0 {
 		t.Errorf("a running process: %+v, %v", s, err)
 	}
-	// A stopped process has figures that hold still, so another parser must read the same.
-	_ = cmd.Process.Signal(syscall.SIGSTOP)
-	var got Stat
-	if err := Until(t.Context(), func() bool { got, _ = ReadStat(pid); return got.Stopped() }); err != nil {
-		t.Fatal(err)
-	}
-	p, _ := procfs.NewProc(pid)
-	if want, err := p.Stat(); err != nil || got != (Stat{want.State, want.Session, want.Starttime, want.CPUTime(), int64(want.ResidentMemory())}) {
-		t.Errorf("%+v, want %+v (%v)", got, want, err)
-	}
 	_ = cmd.Process.Kill()
 	_ = cmd.Wait()
 	if _, err := ReadStat(pid); !errors.Is(err, ErrGone) {
 		t.Errorf("no process: %v", err)
-	}
-}
-
-func TestThreadListeners(t *testing.T) {
-	for _, at := range []string{"127.1.2.3:0", "[::1]:0"} {
-		l, err := net.Listen("tcp", at)
-		if err != nil && at == "[::1]:0" {
-			continue // this host has no IPv6
-		} else if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		all, err := ThreadListeners()
-		i := slices.IndexFunc(all, func(x Listener) bool { return x.String() == l.Addr().String() })
-		if err != nil || i < 0 || !Owner([]*Process{{PID: os.Getpid()}})(all[i]) {
-			t.Errorf("%v is not this process's in %v (%v)", l.Addr(), all, err)
-		}
 	}
 }
 

@@ -277,8 +277,8 @@ func (l *Host) Status(n inventory.Node) (wire.Status, error) {
 		st.State = wire.Stopped
 	}
 	st.UptimeS = max(0, float64(up.Nano())/1e9-float64(s.Starttime)/proc.UserHZ)
-	st.CPUS = s.CPUSeconds
-	st.RSSBytes = s.ResidentBytes
+	st.CPUS = s.CPUTime()
+	st.RSSBytes = int64(s.ResidentMemory())
 	st.Outdated = pf.Differs(pf.Argv)
 	return st, nil
 }

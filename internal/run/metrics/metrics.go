@@ -17,6 +17,9 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"golang.org/x/net/netutil"
 	"golang.org/x/sys/unix"
 
@@ -39,13 +42,14 @@ const (
 
 // Server of one run's figures. A nil Server takes them and does nothing.
 type Server struct {
-	http   *http.Server
-	served chan struct{} // closed when http has ended
-	page   *page
+	http     *http.Server
+	served   chan struct{} // closed when http has ended
+	registry *prometheus.Registry
+	make     promauto.Factory
 
-	offered                *family
-	ended                  *family // by outcome
-	inFlight, leader, term *family
+	offered                prometheus.Counter
+	ended                  *prometheus.CounterVec // by outcome
+	inFlight, leader, term prometheus.Gauge
 	latency, lag           *histogram
 
 	told record.Counters // of the seconds so far
@@ -67,18 +71,25 @@ func Listen(addr netip.Addr, port int, product, mode string) (*Server, error) {
 	if err != nil {
 		return nil, about.Option("METRICS", fmt.Errorf("METRICS=%d: %w", port, err))
 	}
-	s := &Server{page: &page{shared: labels{"product": product, "mode": mode}}, served: make(chan struct{}), taken: make(chan struct{})}
-	s.offered = s.page.family(counterKind, "raftrig_offered_requests_total", "Requests scheduled, including the warm-up.")
-	s.ended = s.page.family(counterKind, "raftrig_requests_total",
-		"Completed requests, by outcome: ok, failed (certainly not applied), unanswered (perhaps applied), dropped (never sent).")
-	s.count(record.Counters{})
+	labels := prometheus.Labels{"product": product, "mode": mode}
+	s := &Server{registry: prometheus.NewRegistry(), served: make(chan struct{}), taken: make(chan struct{})}
+	registerer := prometheus.WrapRegistererWith(labels, s.registry)
+	s.make = promauto.With(registerer)
+	s.offered = s.make.NewCounter(prometheus.CounterOpts{Name: "raftrig_offered_requests_total", Help: "Requests scheduled, including the warm-up."})
+	s.ended = s.make.NewCounterVec(prometheus.CounterOpts{Name: "raftrig_requests_total",
+		Help: "Completed requests, by outcome: ok, failed (certainly not applied), unanswered (perhaps applied), dropped (never sent)."}, []string{"outcome"})
+	for _, outcome := range []string{"ok", "failed", "unanswered", "dropped"} {
+		s.ended.WithLabelValues(outcome)
+	}
 	s.inFlight = s.gauge("raftrig_in_flight_requests", "Requests outstanding at the end of the last second.")
 	s.leader = s.gauge("raftrig_leader_node", "The leader's node number, from 1; 0 while none is known.")
 	s.term = s.gauge("raftrig_leader_term", "The leader's term.")
-	s.latency = newHistogram(s.page, "raftrig_latency_seconds", "Latency in the measured window: from the scheduled time in open loop, from the send in closed loop. Unacknowledged requests rank as slowest.")
-	s.lag = newHistogram(s.page, "raftrig_lag_seconds", "Schedule lag in the measured window: from the scheduled time (closed loop: the previous reply) to the send.")
+	s.latency = newHistogram("raftrig_latency_seconds", "Latency in the measured window: from the scheduled time in open loop, from the send in closed loop. Unacknowledged requests rank as slowest.")
+	s.lag = newHistogram("raftrig_lag_seconds", "Schedule lag in the measured window: from the scheduled time (closed loop: the previous reply) to the send.")
+	registerer.MustRegister(s.latency, s.lag)
 
 	turn := time.NewTicker(every) // never stopped: Close has those answered who wait for it
+	figures := promhttp.HandlerFor(s.registry, promhttp.HandlerOpts{DisableCompression: true})
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
 		select {
@@ -87,8 +98,7 @@ func Listen(addr netip.Addr, port int, product, mode string) (*Server, error) {
 			return
 		}
 		final := s.scrape(r)
-		w.Header().Set("Content-Type", contentType)
-		_, _ = w.Write(s.text()) // the scraper has left
+		figures.ServeHTTP(w, r)
 		if final {
 			s.take()
 		}
@@ -104,20 +114,8 @@ func Listen(addr netip.Addr, port int, product, mode string) (*Server, error) {
 	return s, nil
 }
 
-// gauge adds one whose value is 0.
-func (s *Server) gauge(name, help string) *family {
-	f := s.page.family(gaugeKind, name, help)
-	f.set(0, nil)
-	return f
-}
-
-// text returns the page. The lock keeps two scrapes from mixing their histograms.
-func (s *Server) text() []byte {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.latency.publish()
-	s.lag.publish()
-	return s.page.text()
+func (s *Server) gauge(name, help string) prometheus.Gauge {
+	return s.make.NewGauge(prometheus.GaugeOpts{Name: name, Help: help})
 }
 
 // scrape notes that Prometheus, or who says the same as it, is here, and whether all has
@@ -151,12 +149,12 @@ func (s *Server) Run(run *record.Run) {
 	if s == nil {
 		return
 	}
-	info := labels{"rate": run.Knobs.RateText(), "threads": strconv.Itoa(run.Knobs.Threads)}
+	labels := prometheus.Labels{"rate": run.Knobs.RateText(), "threads": strconv.Itoa(run.Knobs.Threads)}
 	id := run.Identity()
 	for _, column := range record.Columns {
-		info[column] = id.Column(column)
+		labels[column] = id.Column(column)
 	}
-	s.page.family(gaugeKind, "raftrig_run_info", "The run's target load and identity.").set(1, info)
+	s.make.NewGauge(prometheus.GaugeOpts{Name: "raftrig_run_info", Help: "The run's target load and identity.", ConstLabels: labels}).Set(1)
 	s.Leader(run.Cluster.LeaderBefore, run.Cluster.TermBefore)
 }
 
@@ -165,9 +163,9 @@ func (s *Server) Leader(node int, term uint64) {
 	if s == nil {
 		return
 	}
-	s.leader.set(float64(node), nil)
+	s.leader.Set(float64(node))
 	if term > 0 {
-		s.term.set(float64(term), nil)
+		s.term.Set(float64(term))
 	}
 }
 
@@ -176,7 +174,7 @@ func (s *Server) Second(x record.Second) {
 	if s == nil {
 		return
 	}
-	s.inFlight.set(float64(x.InFlight), nil)
+	s.inFlight.Set(float64(x.InFlight))
 	c := record.Counters{Offered: x.Offered, OK: x.OK, Failed: x.Failed, Unanswered: x.Lost, DroppedCap: x.Dropped}
 	s.count(s.told.Plus(c))
 	if x.Phase == "measure" {
@@ -186,14 +184,12 @@ func (s *Server) Second(x record.Second) {
 
 // count up to these.
 func (s *Server) count(to record.Counters) {
-	s.offered.add(float64(max(0, to.Offered-s.told.Offered)), nil)
-	ended := func(outcome string, from, to int64) {
-		s.ended.add(float64(max(0, to-from)), labels{"outcome": outcome})
-	}
-	ended("ok", s.told.OK, to.OK)
-	ended("failed", s.told.Failed, to.Failed)
-	ended("unanswered", s.told.Unanswered, to.Unanswered)
-	ended("dropped", s.told.Dropped(), to.Dropped())
+	add := func(c prometheus.Counter, from, to int64) { c.Add(float64(max(0, to-from))) }
+	add(s.offered, s.told.Offered, to.Offered)
+	add(s.ended.WithLabelValues("ok"), s.told.OK, to.OK)
+	add(s.ended.WithLabelValues("failed"), s.told.Failed, to.Failed)
+	add(s.ended.WithLabelValues("unanswered"), s.told.Unanswered, to.Unanswered)
+	add(s.ended.WithLabelValues("dropped"), s.told.Dropped(), to.Dropped())
 	s.told = to
 }
 
@@ -212,16 +208,16 @@ func (s *Server) Finish(run *record.Run) {
 		return
 	}
 	s.count(run.Warmup.Plus(run.Measured))
-	s.inFlight.set(0, nil)
+	s.inFlight.Set(0)
 	s.latency.beyondAll(run.Measured.Offered - run.Measured.OK)
 	s.Leader(run.Cluster.LeaderAfter, run.Cluster.TermAfter)
 	valid := s.gauge("raftrig_run_valid", "1 when the run's verdict is VALID, 0 when it is INVALID; present once the run has ended.")
 	if run.Verdict.Valid {
-		valid.set(1, nil)
+		valid.Set(1)
 	}
-	reasons := s.page.family(gaugeKind, "raftrig_run_invalid_reason", "Why the verdict is INVALID, by the reason's code in the record.")
+	reasons := s.make.NewGaugeVec(prometheus.GaugeOpts{Name: "raftrig_run_invalid_reason", Help: "Why the verdict is INVALID, by the reason's code in the record."}, []string{"reason"})
 	for _, r := range run.Verdict.Reasons {
-		reasons.set(1, labels{"reason": r.Code})
+		reasons.WithLabelValues(r.Code).Set(1)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -278,15 +274,15 @@ var bounds = func() (all []float64) {
 
 // histogram of seconds that is added to by whole histograms of nanoseconds.
 type histogram struct {
-	family *family
+	desc *prometheus.Desc
 
 	mu     sync.Mutex
 	all    *hdrhistogram.Histogram
 	beyond int64 // have no value, and are above all that have
 }
 
-func newHistogram(p *page, name, help string) *histogram {
-	return &histogram{family: p.family(histogramKind, name, help), all: hdrhistogram.New(1, int64(100*time.Second), 2)}
+func newHistogram(name, help string) *histogram {
+	return &histogram{desc: prometheus.NewDesc(name, help, nil, nil), all: hdrhistogram.New(1, int64(100*time.Second), 2)}
 }
 
 func (h *histogram) add(values *hdrhistogram.Histogram, beyond int64) {
@@ -305,25 +301,23 @@ func (h *histogram) beyondAll(n int64) {
 	h.beyond = max(h.beyond, n)
 }
 
-// publish puts the counts on the page.
-func (h *histogram) publish() {
+// Describe implements prometheus.Collector.
+func (h *histogram) Describe(c chan<- *prometheus.Desc) { c <- h.desc }
+
+// Collect implements prometheus.Collector.
+func (h *histogram) Collect(c chan<- prometheus.Metric) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	bucket := func(bound float64, count int64) {
-		h.family.setPart("_bucket", float64(count), labels{"le": formatValue(bound)})
-	}
-	below, i := int64(0), 0
+	buckets, below, i := make(map[float64]uint64, len(bounds)), uint64(0), 0
 	for bar := range hdr.Buckets(h.all) {
 		for ; i < len(bounds) && float64(bar.To) > bounds[i]*1e9; i++ {
-			bucket(bounds[i], below)
+			buckets[bounds[i]] = below
 		}
-		below += bar.Count
+		below += uint64(bar.Count)
 	}
 	for ; i < len(bounds); i++ {
-		bucket(bounds[i], below)
+		buckets[bounds[i]] = below
 	}
 	n := h.all.TotalCount()
-	bucket(math.Inf(1), n+h.beyond)
-	h.family.setPart("_sum", h.all.Mean()*float64(n)/1e9, nil)
-	h.family.setPart("_count", float64(n+h.beyond), nil)
+	c <- prometheus.MustNewConstHistogram(h.desc, uint64(n+h.beyond), h.all.Mean()*float64(n)/1e9, buckets)
 }

@@ -6,6 +6,9 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/text/language"
+	"golang.org/x/text/message"
+
 	"raftrig/internal/render"
 	"raftrig/internal/results/quick"
 )
@@ -75,9 +78,4 @@ func (o outcome) String() string {
 }
 
 // number formats n with thousands separators.
-func number(n int64) string {
-	if n < 1000 {
-		return strconv.FormatInt(n, 10)
-	}
-	return fmt.Sprintf("%s,%03d", number(n/1000), n%1000)
-}
+func number(n int64) string { return message.NewPrinter(language.English).Sprintf("%d", n) }
